@@ -4,17 +4,17 @@
 //! that parallel plans rarely want the same. Tasks' cores and devices: `assign_task`.
 
 use model::{
-    AllocId, Assigned, AssignedPort, AssignedTask, DEFAULT_NETWORK, Exclusive, Name, NetworkAsk, Node,
-    NodeNetwork, PortAsk, Task, TaskGroup,
+    AllocId, Assigned, AssignedPort, AssignedTask, DEFAULT_NETWORK, Exclusive, GroupAsk, Name, NetworkAsk,
+    Node, NodeNetwork, PortAsk, Task, TaskGroup,
 };
 use smallvec::SmallVec;
 
 use crate::assign_task::pick_task;
 use crate::feasible::host_network;
-use crate::fits::host_keeps;
+use crate::fits::{fits, host_keeps};
 use crate::rank::DeviceAffinity;
 use crate::reason::Reason;
-use crate::usage::NodeUse;
+use crate::usage::{Claim, NodeUse};
 
 /// The resources picked for an allocation.
 #[derive(Debug, Clone, PartialEq, Default)]
@@ -38,6 +38,22 @@ pub(crate) fn pick(node: &Node, used: &NodeUse, group: &TaskGroup, id: AllocId) 
         picked.assigned.exclusive = Some(Box::new(Exclusive { tasks }));
     }
     Ok(picked)
+}
+
+/// Whether one more allocation of a group fits on a node. `used` is left as it was.
+pub(crate) fn has_room(node: &Node, used: &mut NodeUse, group: &TaskGroup) -> bool {
+    let Ok(picked) = pick(node, used, group, AllocId::NONE) else { return false };
+    let claim = Claim {
+        id: AllocId::NONE,
+        ask: GroupAsk::of(group),
+        group: Some(group),
+        assigned: &picked.assigned,
+        index: 0,
+    };
+    used.add(&claim);
+    let has_room = fits(node, used).is_ok();
+    used.remove(&claim);
+    has_room
 }
 
 /// Picks the ports of a group's network and of its tasks' own. Static ones come first, so that no dynamic one takes

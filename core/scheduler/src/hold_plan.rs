@@ -9,17 +9,17 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
 use std::sync::Arc;
 
-use model::{Alloc, AllocId, GroupAsk, HeldRoom, Hold, Job, NodeId, Share, TaskGroup, Timestamp};
+use model::{Alloc, AllocId, HeldRoom, Hold, Job, NodeId, Share, Timestamp};
 use state::State;
 use state::columns::FreeGroup;
 
-use crate::assign::pick;
+use crate::assign::has_room;
 use crate::backfill::latest_end;
 use crate::cluster::Cluster;
-use crate::fits::{amounts_fit, fits};
+use crate::fits::amounts_fit;
 use crate::gang::{Domain, GangRequest, Member, domains};
 use crate::place::{Placed, Placer, Verdict, may_evict};
-use crate::usage::{Amounts, Claim, NodeUse};
+use crate::usage::{Amounts, Claim};
 
 /// Nodes that are compared beyond one for each allocation.
 const CANDIDATES: usize = 32;
@@ -307,21 +307,6 @@ fn is_doubled_by_canaries(state: &State, alloc: &Alloc) -> bool {
             && deployment.groups.get(&alloc.group).is_some_and(|group| group.desired_canaries > 0)
             && (alloc.is_canary() || alloc.job.version < deployment.job_version)
     })
-}
-
-fn has_room(node: &model::Node, used: &mut NodeUse, group: &TaskGroup) -> bool {
-    let Ok(picked) = pick(node, used, group, AllocId::NONE) else { return false };
-    let claim = Claim {
-        id: AllocId::NONE,
-        ask: GroupAsk::of(group),
-        group: Some(group),
-        assigned: &picked.assigned,
-        index: 0,
-    };
-    used.add(&claim);
-    let has_room = fits(node, used).is_ok();
-    used.remove(&claim);
-    has_room
 }
 
 /// Returns the thousandths of an ask that a row lacks in its scarcest dimension; none if the whole node is too small.

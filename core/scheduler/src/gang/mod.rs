@@ -98,6 +98,13 @@ pub(crate) fn place_gang(placer: &mut Placer<'_>, gang: &GangRequest<'_>) -> Gan
         return (Vec::new(), Some((0, metric)));
     }
 
+    // In another domain all members would start empty.
+    for (rank, Member { group, request }) in gang.members[..gang.required].iter().enumerate() {
+        if let Some(metric) = base.wait_for_home(gang.job, *group, request) {
+            return (Vec::new(), Some((rank, metric)));
+        }
+    }
+
     let domains = domains(&mut base, gang);
     let mut closest: Option<Trial<'_>> = None;
     // By the data that stays in reach, then by the most important victim.

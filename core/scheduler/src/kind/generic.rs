@@ -117,8 +117,12 @@ fn plan(
         placer: &mut placer,
         builder: &mut builder,
         failures: BTreeMap::new(),
+        awaits_home: false,
     };
     writer.write(&outcomes);
+    if writer.awaits_home {
+        followups.wait_for(snapshot, options.now, "room on the node with a sticky disk");
+    }
 
     follow_own_stops(&scope, &mut builder.plan.stops, &mut followups);
     record_shortenings(&scope, &mut builder.plan.updates, &mut followups);

@@ -32,6 +32,8 @@ pub(super) struct Writer<'w, 'a> {
     pub(super) builder: &'w mut PlanBuilder<'a>,
     /// The placements that found no node, by job version and position of the group. An older version may fit where its canary does not.
     pub(super) failures: BTreeMap<(u64, usize), usize>,
+    /// Whether an instance may be waiting for room on the node with its disk. That wait can end without any room becoming free.
+    pub(super) awaits_home: bool,
 }
 
 /// The placements of a group that still need a node.
@@ -271,6 +273,7 @@ impl Writer<'_, '_> {
                 true
             }
             Err(metric) => {
+                self.awaits_home |= self.placer.clearing_home(&place.job, at, &request).is_some();
                 *self.failures.entry((place.job.version, at)).or_default() += 1;
                 self.builder.fail(group, Some(metric));
                 false
@@ -299,6 +302,9 @@ impl Writer<'_, '_> {
         }
 
         let unplaced = &start.members[placed.len()..];
+        let is_clearing =
+            |member: &Member| self.placer.clearing_home(job, member.group, &member.request).is_some();
+        self.awaits_home |= !unplaced.is_empty() && gang.members.iter().any(is_clearing);
         match start.fallback.as_ref().filter(|_| placed.is_empty() && !self.yields) {
             Some(fallback) => {
                 let (placed, _) = place_gang(self.placer, &gang_request(self.snapshot, fallback));

@@ -2,11 +2,13 @@
 
 use std::sync::Arc;
 
-use model::Job;
+use model::{Alloc, AllocMetric, DesiredStatus, Job};
 
 use super::placer::{Placed, Placer};
 use super::request::Request;
 use super::tally::Verdict;
+use crate::assign::has_room;
+use crate::usage::{Claim, NodeUse};
 
 impl Placer<'_> {
     /// Places an allocation on its preferred node if that has room, and nowhere else.
@@ -23,5 +25,44 @@ impl Placer<'_> {
             if is_open { placer.try_place(job, group, request) } else { None }
         };
         if passes_holds { self.without_holds(place) } else { place(self) }
+    }
+
+    /// Returns the metrics of its node if an instance has to wait for room there.
+    pub(crate) fn wait_for_home(
+        &mut self,
+        job: &Arc<Job>,
+        group: usize,
+        request: &Request,
+    ) -> Option<Box<AllocMetric>> {
+        let row = self.awaited_home(job, group, request)?;
+        Some(self.failure_on(job, group, request.index, row))
+    }
+
+    /// Returns the row of an instance's disk if the instance has to wait for it: the row is full, but about to have room.
+    pub(super) fn awaited_home(&mut self, job: &Arc<Job>, group: usize, request: &Request) -> Option<usize> {
+        let row = self.clearing_home(job, group, request)?;
+        matches!(self.pass(job, group, request.index).0.verdict(row), Verdict::Exhausted(_)).then_some(row)
+    }
+
+    /// Returns the row of a disk that cannot move, if allocations there are stopping and the instance fits beside the others.
+    /// A plan in flight counts as such a change, since it may stop as much as it places.
+    pub(crate) fn clearing_home(&self, job: &Job, group: usize, request: &Request) -> Option<usize> {
+        let group = &job.task_groups[group];
+        let home = request.preferred.filter(|_| group.sticky_disk().is_some_and(|disk| !disk.migrate))?;
+        let row = self.cluster.row(home)?;
+        let live = || self.snapshot().allocs_on_node(home).filter(|alloc| !alloc.client_terminal());
+        let is_stopping = |alloc: &Alloc| alloc.desired != DesiredStatus::Run;
+        if !self.reserved.contains(&row) && !live().any(|alloc| is_stopping(alloc)) {
+            return None;
+        }
+
+        let is_predecessor = |alloc: &Alloc| {
+            alloc.index == request.index && *alloc.group == *group.name && alloc.job_key() == job.key()
+        };
+        let mut used = NodeUse::default();
+        for alloc in live().filter(|alloc| !is_stopping(alloc) && !is_predecessor(alloc)) {
+            used.add(&Claim::of(alloc));
+        }
+        has_room(self.cluster.node(row), &mut used, group).then_some(row)
     }
 }

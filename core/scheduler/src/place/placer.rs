@@ -74,6 +74,8 @@ pub(crate) struct Placer<'a> {
     evicted: Evicted,
     pub(super) quota: QuotaLedger<'a>,
     pub(super) holds: Holds,
+    /// The rows on which plans in flight place.
+    pub(super) reserved: BTreeSet<usize>,
     pub(super) eval: &'a Eval,
     seed: u64,
     placed: usize,
@@ -117,6 +119,7 @@ impl<'a> Placer<'a> {
             evicted: Evicted::default(),
             quota: QuotaLedger::of(snapshot, &eval.job),
             holds: Holds::default(),
+            reserved: BTreeSet::new(),
             eval,
             seed,
             placed: 0,
@@ -266,7 +269,10 @@ impl<'a> Placer<'a> {
         group: usize,
         request: &mut Request,
     ) -> Result<Placed, Box<AllocMetric>> {
-        self.try_place(job, group, request).ok_or_else(|| self.obstructed(job, group, request.index))
+        self.try_place(job, group, request).ok_or_else(|| {
+            self.wait_for_home(job, group, request)
+                .unwrap_or_else(|| self.obstructed(job, group, request.index))
+        })
     }
 
     /// Like [`Self::place`], without the work of explaining a failure.
@@ -276,7 +282,9 @@ impl<'a> Placer<'a> {
         group: usize,
         request: &mut Request,
     ) -> Option<Placed> {
-        if self.quota.exceeded(&job.task_groups[group]).is_some() {
+        if self.quota.exceeded(&job.task_groups[group]).is_some()
+            || self.awaited_home(job, group, request).is_some()
+        {
             return None;
         }
 
@@ -324,6 +332,19 @@ impl<'a> Placer<'a> {
         let (pass, cluster) = self.pass(job, group, index);
         let pass = if explains { pass.failure(cluster, index) } else { pass.bare_failure(cluster) };
         AllocMetric { pass: Arc::new(pass), scores: Vec::new(), coalesced_failures: 0 }
+    }
+
+    /// Returns the metrics of an allocation that found no room on the one row that it is for.
+    pub(super) fn failure_on(
+        &mut self,
+        job: &Arc<Job>,
+        group: usize,
+        index: u32,
+        row: usize,
+    ) -> Box<AllocMetric> {
+        let (pass, cluster) = self.pass(job, group, index);
+        let pass = Arc::new(pass.failure_on(cluster, index, row));
+        Box::new(AllocMetric { pass, scores: Vec::new(), coalesced_failures: 0 })
     }
 
     /// Returns the metrics of the failure if one more allocation of a group would exceed the namespace's quota.
@@ -404,14 +425,8 @@ impl<'a> Placer<'a> {
                 .map(|selection| PreemptingSelection { selection, evicted: Vec::new() }),
             Verdict::Exhausted(_) => self.preempt(job, group, request, Some(row)),
         };
-        let (pass, cluster) = self.pass(job, group, request.index);
         let Some(chosen) = chosen else {
-            let pass = Arc::new(pass.failure_on(cluster, request.index, row));
-            return Err(Rejection::Exhausted(Box::new(AllocMetric {
-                pass,
-                scores: Vec::new(),
-                coalesced_failures: 0,
-            })));
+            return Err(Rejection::Exhausted(self.failure_on(job, group, request.index, row)));
         };
         let metrics = (self.placed == 0 || !self.reported.contains_key(&(job.version, group))).then(|| {
             let (pass, cluster) = self.pass(job, group, request.index);
@@ -480,6 +495,7 @@ impl<'a> Placer<'a> {
         for (node, (id, ask, assigned)) in plans.uncommitted(self.cluster.snapshot()) {
             if let Some(row) = self.cluster.row(node) {
                 self.cluster.add(row, &Claim { id: *id, ask: *ask, group: None, assigned, index: 0 });
+                self.reserved.insert(row);
             }
         }
     }

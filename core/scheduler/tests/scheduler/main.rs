@@ -23,6 +23,7 @@ mod failed_rollouts;
 mod generated;
 mod golden;
 mod groups;
+mod homes;
 mod host_networks;
 mod hostile;
 mod jobs;

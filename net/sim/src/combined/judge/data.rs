@@ -211,7 +211,7 @@ impl Ledger {
             let leaves = |alloc: &Alloc| {
                 let is_predecessor =
                     alloc.job.id == job.id && alloc.index == placement.index && !alloc.is_canary();
-                is_predecessor && alloc.desired != model::DesiredStatus::Evict
+                is_predecessor || alloc.desired != model::DesiredStatus::Run
             };
             let has_returned = |other: &&Placement| {
                 let previous = other.rare.as_ref().and_then(|rare| state.alloc(rare.previous));
