@@ -183,6 +183,7 @@ fn add(
         copy.status = NodeStatus::Ready;
         (copy.eligible, copy.drain) = (true, None);
         copy.events.clear();
+        copy.conditions.clear();
         commands.push(request::register_node(state, now, &mut ids, copy)?.into());
     }
     Ok(commands)

@@ -4,10 +4,10 @@ use std::fmt::Write as _;
 
 use control::what_if::{Hypothesis, Selector, WhatIf, WhatIfError, what_if};
 use expect_test::{Expect, expect};
-use model::{JobKey, NodeId};
+use model::{AgentCondition, ConditionKind, JobKey, Node, NodeId};
 
 use crate::cluster::Cluster;
-use crate::servers::{add_node, counted, register};
+use crate::servers::{add, add_node, counted, register};
 
 /// Three nodes, a service of four and a system job.
 fn world() -> Cluster {
@@ -116,6 +116,22 @@ fn new_nodes_take_what_waits_and_system_jobs() {
         5 nodes, 5 ready, 5 used, 9 allocs, 4500 of 20000 MHz
     "#]],
     );
+}
+
+#[test]
+fn a_new_node_has_none_of_the_conditions_of_its_model() {
+    let mut cluster = world();
+    let lost = AgentCondition {
+        kind: ConditionKind::Address,
+        subject: "10.0.0.1".into(),
+        message: "".into(),
+        since: cluster.now,
+    };
+    add(&mut cluster, 9, Node { conditions: vec![lost], ..testkit::node(1) });
+
+    let what = ask(&cluster, &Hypothesis::Add { count: 1, like: "node-1".to_owned() }).unwrap();
+    let copy = what.after.nodes().find(|node| &*node.name == "node-1+1").unwrap();
+    assert_eq!(copy.conditions, []);
 }
 
 #[test]
