@@ -198,6 +198,7 @@ async fn resume(
     if purpose == Purpose::Serve {
         if !shared.is_simulated() {
             node::room::check_at_start(&shared).await;
+            host::report_late_addresses(&shared).await;
         }
         spawn_loops(&mut tasks, &shared, &inbox);
     }

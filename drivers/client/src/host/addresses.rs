@@ -134,7 +134,7 @@ impl Addresses {
     }
 }
 
-/// Returns the addresses in use that others cannot reach.
+/// Returns the addresses in use or on offer that others cannot reach.
 fn lost(
     shared: &Shared,
     networks: &[NodeNetwork],
@@ -144,8 +144,27 @@ fn lost(
     let live = shared.allocs.live();
     let ports = || live.iter().flat_map(|context| &context.assigned.ports);
     let left = ports().filter(|port| is_left_behind(port, networks, stand_in)).map(|port| &port.host_ip);
-    let used = ports().map(|port| &port.host_ip).chain(networks.first().map(|network| &network.ip));
+    let used = ports().map(|port| &port.host_ip).chain(on_offer(networks));
     used.filter(|ip| is_gone(ip, interfaces)).chain(left).cloned().collect()
+}
+
+/// Returns the addresses on which the scheduler gives out ports: the node's own, and those of named networks.
+fn on_offer(networks: &[NodeNetwork]) -> impl Iterator<Item = &Name> {
+    let named = networks.iter().filter(|network| &*network.alias != DEFAULT_NETWORK);
+    networks.first().into_iter().chain(named).map(|network| &network.ip)
+}
+
+/// Reports the addresses that a starting node announces although its host lacks them. Its first registration would otherwise
+/// end the conditions of the last agent, and work that has waited would be placed there.
+pub(crate) async fn report_late_addresses(shared: &Shared) {
+    let Some(interfaces) = interfaces(shared).await else { return };
+    let node = shared.node.current();
+    let late: BTreeSet<Name> =
+        on_offer(&node.resources.networks).filter(|ip| is_gone(ip, &interfaces)).cloned().collect();
+    if !late.is_empty() {
+        report(shared, &late);
+        shared.node.change(|node| node.conditions = shared.conditions.list());
+    }
 }
 
 fn report(shared: &Shared, lost: &BTreeSet<Name>) {

@@ -8,6 +8,6 @@ mod limits;
 mod reconcile;
 pub(crate) mod strays;
 
-pub(crate) use addresses::{await_addresses, leave_loopback};
+pub(crate) use addresses::{await_addresses, leave_loopback, report_late_addresses};
 pub(crate) use halt::{NoServers, halt};
 pub(crate) use reconcile::run;
