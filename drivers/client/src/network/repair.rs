@@ -89,8 +89,11 @@ fn repair_links(shared: &Shared, resolves: bool) -> Result<(), MakeError> {
 
     let attached = host::ports_of(&settings.bridge)
         .map_err(|source| MakeError::Io { step: "list the bridge's links", source })?;
-    let mut outcome = Ok(());
-    for (alloc, network) in shared.networks.all() {
+    let networks = shared.networks.all();
+    // A link that is set down loses its IPv6 addresses, and keeps the others.
+    let is_linked = networks.values().any(|network| network.address.is_some());
+    let mut outcome = if is_linked { make::add_ipv6(settings) } else { Ok(()) };
+    for (alloc, network) in networks {
         // Without an inode, a driver's path may lead to the namespace of any process.
         let is_own = network.inode.is_some()
             || network.namespace.as_ref().is_some_and(|path| path.starts_with(&shared.networks.dir));
