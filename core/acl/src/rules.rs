@@ -23,6 +23,27 @@ pub struct Rules {
     pub plugin: Level,
 }
 
+impl Rules {
+    /// Describes the rules that can match nothing, so that a `deny` there would protect nothing. Stored policies may have such rules.
+    pub fn misnamed(&self) -> impl Iterator<Item = String> {
+        let namespaces = self.namespaces.iter().map(|rule| ("namespace", &rule.name));
+        let pools = self.node_pools.iter().map(|rule| ("node pool", &rule.name));
+        let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"-_*".contains(&byte);
+        let names = namespaces.chain(pools).filter(move |(_, name)| !name.bytes().all(is_allowed));
+        let names = names.map(|(kind, name)| {
+            format!("invalid {kind} name {name:?}: a rule has one name, or a pattern with *")
+        });
+
+        let paths = self.namespaces.iter().flat_map(|rule| rule.variables.iter().flatten());
+        let paths = paths.filter(|rule| rule.path.starts_with('/'));
+        names.chain(
+            paths.map(|rule| {
+                format!("invalid variable path {:?}: it cannot start with a leading '/'", rule.path)
+            }),
+        )
+    }
+}
+
 /// A policy's rule for the namespaces that match a name.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NamespaceRule {

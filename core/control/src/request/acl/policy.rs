@@ -6,15 +6,16 @@ use state::State;
 
 use super::{AclError, MAX_TEXT, Problems, is_name};
 
-/// Checks a policy; its rules must be readable.
+/// Checks a policy; its rules must be readable, and able to match.
 ///
 /// # Errors
 /// [`AclError`] lists everything that is wrong.
 pub fn admit_policy(policy: &AclPolicy) -> Result<(), AclError> {
     let mut problems = Problems::default();
     problems.add_if(!is_name(&policy.name), || format!("invalid name '{}'", policy.name));
-    if let Err(error) = Rules::parse(&policy.rules) {
-        problems.add_if(true, || format!("failed to parse rules: {error}"));
+    match Rules::parse(&policy.rules) {
+        Ok(rules) => rules.misnamed().for_each(|problem| problems.add_if(true, || problem)),
+        Err(error) => problems.add_if(true, || format!("failed to parse rules: {error}")),
     }
     problems.add_if(policy.description.len() > MAX_TEXT, || format!("description longer than {MAX_TEXT}"));
     if let Some(job) = &policy.job_acl {
@@ -57,4 +58,29 @@ pub fn admit_role(state: &State, mut role: AclRole, new_id: String) -> Result<Ac
         }
     }
     Ok(AclRole { policies, ..role })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_rule_that_can_match_nothing_is_refused_but_still_read_where_it_is_stored() {
+        let admit = |rules: &str| {
+            admit_policy(&AclPolicy { name: "p".into(), rules: rules.into(), ..AclPolicy::default() })
+        };
+        let of_path = |path| {
+            format!(r#"namespace "dev-*" {{ variables {{ path "{path}" {{ capabilities = ["deny"] }} }} }}"#)
+        };
+        admit(&of_path("sec/*")).unwrap();
+
+        for (rules, named) in [
+            (&*of_path("/sec/*"), "/sec/*"),
+            (r#"namespace "dev,prod" { policy = "deny" }"#, "dev,prod"),
+            (r#"node_pool "a b" { policy = "deny" }"#, "a b"),
+        ] {
+            assert!(admit(rules).unwrap_err().to_string().contains(named), "{rules}");
+            Rules::parse(rules).unwrap();
+        }
+    }
 }
