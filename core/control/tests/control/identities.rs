@@ -100,3 +100,17 @@ fn only_a_lost_allocations_poststop_tasks_get_identities_after_its_end() {
         assert!(!may_sign(&alloc, testkit::node(2).id, ["cleanup"]), "{status:?}");
     }
 }
+
+#[test]
+fn a_launch_of_a_dispatched_job_has_the_rights_of_the_submitted_one() {
+    let child = |id: &str, parent: &str| model::Job { parent_id: parent.to_owned(), ..testkit::job(id) };
+    let dispatched = child("web/dispatch-1", "web");
+    let (launch, node) = (Arc::new(child("web/dispatch-1/periodic-2", &dispatched.id)), testkit::node(1));
+    let alloc = testkit::alloc(&launch, 1, &node);
+    let id = alloc.id;
+    let state = Builder::new().node(node).job(dispatched).job(launch).alloc(alloc).build();
+
+    let claims = signed(&state, id, "default").unwrap().claims;
+    assert_eq!(claims["nomad_job_id"], "web/dispatch-1", "other systems see what Nomad tells them");
+    assert_eq!(&*workload_of(&state, &claims).unwrap().job.id, "web");
+}
