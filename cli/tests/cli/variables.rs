@@ -25,6 +25,15 @@ fn variables_are_shown_as_recorded() {
 }
 
 #[test]
+fn a_terse_list_of_all_namespaces_names_them() {
+    let listed =
+        json!([{ "Namespace": "default", "Path": "a" }, { "Namespace": "dev", "Path": "a" }]).to_string();
+    let agent = Agent::start(&[("GET /v1/vars", 200, &listed)]);
+    let ran = run(&["var", "list", "-address", &agent.address, "-namespace", "*", "-out", "terse"]);
+    assert_eq!(ran.out, "default  a\ndev      a\n");
+}
+
+#[test]
 fn variables_are_written_as_recorded() {
     let asked = check("var-put", &[("PUT /v1/var/cli/one", 200, &printed("var-put"))]);
     assert!(asked[0].contains("cas=0"), "a new variable never replaces one: {asked:?}");

@@ -53,6 +53,11 @@ impl ListArgs {
         let reply = asked.map_err(|error| CommandError::request("retrieving variables", &error))?;
         let text = match form {
             Form::Json => canonical_json(&reply.raw),
+            Form::Terse if client.config().namespace.as_deref() == Some("*") => {
+                let width = reply.value.iter().map(|one| one.namespace.len()).max().unwrap_or(0);
+                let lines = reply.value.iter().map(|one| format!("{:width$}  {}", one.namespace, one.path));
+                lines.collect::<Vec<_>>().join("\n")
+            }
             Form::Terse => reply.value.iter().map(|one| one.path.as_str()).collect::<Vec<_>>().join("\n"),
             Form::GoTemplate => render_template(self.template.as_deref().unwrap_or_default(), &reply.raw)
                 .map_err(|error| CommandError::failed(format!("Error formatting the data: {error}")))?,

@@ -20,6 +20,7 @@ use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
 use crate::filter::{self, EvaluateError};
 use crate::propose::Propose as _;
+use crate::query::ALL_NAMESPACES;
 use crate::query::parse_uint;
 use crate::read::{self, List, Paged, Records, Seek, at_index};
 use crate::route::{Filter, Handler, Method, Reach, handler};
@@ -248,6 +249,9 @@ async fn write<C: Cluster>(mut call: Call<C>) -> Result<Json<VariableDetails<'st
 
 /// Only those who could create a namespace may write to it beforehand: its next owner gets the variables.
 fn check_namespace<C: Cluster>(call: &Call<C>, namespace: &str) -> Result<(), ApiError> {
+    if namespace == ALL_NAMESPACES {
+        return Err(no_wildcard());
+    }
     let state = call.backend.snapshot();
     if state.namespace(namespace).is_none() && !call.authorized.is_management() {
         return Err(ApiError::bad_request(format!("namespace {namespace:?} does not exist")));
@@ -264,10 +268,18 @@ fn check_namespace<C: Cluster>(call: &Call<C>, namespace: &str) -> Result<(), Ap
     }
 }
 
+fn no_wildcard() -> ApiError {
+    ApiError::bad_request("can not target wildcard namespace \"*\": name the variable's own")
+}
+
 /// `DELETE /v1/var/:path`
 async fn delete<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let (key, cas) = (key_of(&call), cas(&call)?);
     call.authorized.require(on(&key))?;
+    // Earlier releases stored variables under that name.
+    if *key.namespace == *ALL_NAMESPACES && call.backend.snapshot().variable(&key).is_none() {
+        return Err(no_wildcard());
+    }
     let (applied, _) = commit(&call, &key, VariableCommand::Delete { key: key.clone(), cas }).await?;
     Ok(Reply::empty().with_status(StatusCode::NO_CONTENT).with_meta(Meta::write(applied.index)))
 }

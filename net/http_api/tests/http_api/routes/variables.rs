@@ -80,6 +80,17 @@ async fn the_body_decides_to_which_namespace_a_variable_belongs() {
 }
 
 #[tokio::test]
+async fn the_wildcard_is_no_namespace_to_write_to() {
+    let world = world().await;
+    let body = || Some(json!({ "Items": { "k": "v" } }).to_string());
+    for (method, query) in [("PUT", ""), ("PUT", "&lock-acquire"), ("DELETE", "")] {
+        let answer = world.ask(method, &format!("/v1/var/a?namespace=*{query}"), body()).await;
+        assert_eq!(answer.status, 400, "{method} {query}");
+    }
+    assert_eq!(world.get("/v1/var/a?namespace=*").await.status, 404);
+}
+
+#[tokio::test]
 async fn a_write_with_an_old_index_gets_what_is_there_instead() {
     let world = world().await;
     let one = put(&world, "rec/one", &json!({ "Items": { "a": "1", "b": "two" } })).await;
