@@ -132,3 +132,13 @@ fn warnings_are_worded_as_recorded() {
         (recorded["Warnings"].as_str().unwrap_or("").to_owned(), got)
     });
 }
+
+#[test]
+fn a_task_is_not_named_like_a_directory_of_its_allocation() {
+    let mut jobs = cases().into_iter().filter_map(|(_, path)| admitted(&path));
+    let mut job = jobs.find(|job| job.validate().is_valid()).unwrap();
+    for name in ["alloc", ".", ".."] {
+        name.clone_into(&mut job.task_groups[0].tasks[0].name);
+        assert!(job.validate().error_text().unwrap().contains("is reserved"), "{name}");
+    }
+}

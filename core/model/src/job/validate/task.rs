@@ -12,7 +12,9 @@ pub(super) fn check(task: &Task, group: &TaskGroup, kind: JobKind) -> Problems {
     let mut problems = Problems::default();
     problems.add_if(task.name.contains(['/', '\\']), || "Task name cannot include slashes".to_owned());
     problems.add_if(task.name.contains('\0'), || "Task name contains null character".to_owned());
-    problems.add_if(task.name == "alloc", || "Task name \"alloc\" is reserved".to_owned());
+    problems.add_if(matches!(&*task.name, "alloc" | "." | ".."), || {
+        format!("Task name {:?} is reserved", task.name)
+    });
     problems.add_if(task.driver.is_empty(), || "Missing task driver".to_owned());
     problems.add_if(task.kill_timeout < Nanos::ZERO, || "KillTimeout must be a positive value".to_owned());
     let progress = group.update.as_ref().map_or(Nanos::ZERO, |update| update.progress_deadline);
