@@ -23,5 +23,6 @@ pub use connect::{Connector, Stream};
 pub use endpoint::Endpoint;
 pub use error::{ConnectError, ProxyError, TlsError, explain_certificate};
 pub use http::{Driver, RequestBody, Sender, Usage};
+pub use proxy::is_exempt;
 pub use system_cas::CaLocations;
 pub use tls::{Tls, TlsClient, Trust};

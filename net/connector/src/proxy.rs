@@ -40,30 +40,34 @@ impl Proxies {
             if uses_tls { ("HTTPS_PROXY", &self.https) } else { ("HTTP_PROXY", &self.http) };
         let Some(url) = url.as_deref().filter(|_| !server.is_local()) else { return Ok(None) };
 
-        let target =
-            Uri::builder().scheme("http").authority(server.authority()).path_and_query("/").build()?;
-        let no_proxy = self.no_proxy_for(server);
-        let intercept =
-            |url: &str| Matcher::builder().all(url).no(&no_proxy).build_lossy().intercept(&target);
-
         // The matcher does not tell an exempt server from a malformed URL, and a typo must not bypass the proxy.
-        if intercept("http://placeholder").is_none() {
+        if is_exempt(&self.no_proxy, server.authority()) {
             return Ok(None);
         }
-        let proxy = intercept(url.trim()).as_ref().and_then(Proxy::new);
+        let intercept =
+            Matcher::builder().all(url.trim()).build_lossy().intercept(&target(server.authority())?);
+        let proxy = intercept.as_ref().and_then(Proxy::new);
         Ok(Some(proxy.ok_or(ProxyError::InvalidUrl { variable })?))
     }
+}
 
-    /// Rewrites the entries that Go programs accept and the matcher does not: ports, `*.domain`, and `*` for IP addresses.
-    fn no_proxy_for(&self, server: &Endpoint) -> String {
-        let (server_host, server_port) = split_port(server.authority());
-        let hosts = self.no_proxy.split(',').filter_map(|entry| match split_port(entry.trim()) {
-            (_, port @ Some(_)) if port != server_port => None,
-            ("*", _) => Some(server_host),
-            (host, _) => Some(host.trim_start_matches('*')),
-        });
-        hosts.collect::<Vec<_>>().join(",")
-    }
+/// Whether a value of `NO_PROXY` lists the server at `host:port`.
+#[must_use]
+pub fn is_exempt(no_proxy: &str, server: &str) -> bool {
+    // The matcher lacks some entries that Go programs accept: ports, `*.domain`, and `*` for IP addresses.
+    let (server_host, server_port) = split_port(server);
+    let hosts = no_proxy.split(',').filter_map(|entry| match split_port(entry.trim()) {
+        (_, port @ Some(_)) if port != server_port => None,
+        ("*", _) => Some(server_host),
+        (host, _) => Some(host.trim_start_matches('*')),
+    });
+    let matcher =
+        Matcher::builder().all("http://placeholder").no(hosts.collect::<Vec<_>>().join(",")).build_lossy();
+    target(server).is_ok_and(|target| matcher.intercept(&target).is_none())
+}
+
+fn target(server: &str) -> Result<Uri, hyper::http::Error> {
+    Uri::builder().scheme("http").authority(server).path_and_query("/").build()
 }
 
 /// The URLs are left out, since they may contain passwords.

@@ -92,6 +92,10 @@ fn run(args: &[&str], with_key: bool) -> Result<(), FetchError> {
     if Path::new(CA_BUNDLE).exists() && std::env::var_os("GIT_SSL_CAINFO").is_none() {
         command.env("GIT_SSL_CAINFO", here.join(CA_BUNDLE));
     }
+    // Git reads this one in lower case only.
+    if let Some(proxy) = std::env::var_os("HTTP_PROXY").filter(|_| std::env::var_os("http_proxy").is_none()) {
+        command.env("http_proxy", proxy);
+    }
     let key = if with_key {
         format!(" -i {} -o IdentitiesOnly=yes", here.join(KEY).display())
     } else {

@@ -11,13 +11,13 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use rustls::pki_types::CertificateDer;
 use ureq::config::{ConfigBuilder, RedirectAuthHeaders};
-use ureq::http::StatusCode;
+use ureq::http::{Response, StatusCode};
 use ureq::tls::{Certificate, RootCerts, TlsConfig};
 use ureq::typestate::{AgentScope, WithoutBody};
-use ureq::{Agent, RequestBuilder};
+use ureq::{Agent, Body, RequestBuilder};
 
 use super::content_encoding::Decoding;
-use super::proxy::Tunnel;
+use super::proxy::Route;
 use crate::error::FetchError;
 use crate::progress::Meter;
 use crate::request::Request;
@@ -32,15 +32,13 @@ const MAX_TEXT: u64 = 4 << 20;
 /// Makes requests.
 pub(super) struct Http {
     agent: Agent,
-    tunnel: Option<Tunnel>,
     meter: Meter,
 }
 
 impl Http {
     pub(super) fn new(request: &Request, timeout: Duration, cas: &[CertificateDer<'_>]) -> Self {
         let agent = settings(request.insecure, timeout, cas).build().new_agent();
-        let tunnel = agent.config().proxy().and_then(Tunnel::from_environment);
-        Self { agent, tunnel, meter: Meter::default() }
+        Self { agent, meter: Meter::default() }
     }
 
     /// Downloads to a file of at most `limit` bytes.
@@ -87,15 +85,7 @@ impl Http {
         headers: &BTreeMap<String, String>,
         decoding: Decoding,
     ) -> Result<Box<dyn Read>, FetchError> {
-        let request = || self.request(address, headers);
-        let response = match &self.tunnel {
-            Some(tunnel) => tunnel.call(request),
-            None => request().call(),
-        };
-        let response = response.map_err(|error| match error {
-            ureq::Error::Http(_) | ureq::Error::BadUri(_) => FetchError::Unusable(error.to_string()),
-            error => FetchError::Unavailable(error.to_string()),
-        })?;
+        let response = call(|| self.request(address, headers))?;
         let status = response.status();
         if !delivers_content(status) {
             return Err(FetchError::Unavailable(format!("bad response code: {}", status.as_u16())));
@@ -129,6 +119,23 @@ impl Http {
     }
 }
 
+/// Sends a request, through a proxy if the environment says so.
+fn call(request: impl Fn() -> RequestBuilder<WithoutBody>) -> Result<Response<Body>, FetchError> {
+    let url = request().uri_ref().cloned().unwrap_or_default();
+    let route = Route::choose(&url, |name| std::env::var(name).ok())?;
+    let outcome = match &route {
+        Some(route) => route.call(request),
+        None => request().call(),
+    };
+    outcome.map_err(|error| match (error, route.and_then(|route| route.proxy_of(&url))) {
+        (error @ (ureq::Error::Http(_) | ureq::Error::BadUri(_)), _) => {
+            FetchError::Unusable(error.to_string())
+        }
+        (error, Some(proxy)) => FetchError::Unavailable(format!("through the proxy {proxy}: {error}")),
+        (error, None) => FetchError::Unavailable(error.to_string()),
+    })
+}
+
 fn settings(insecure: bool, timeout: Duration, cas: &[CertificateDer<'_>]) -> ConfigBuilder<AgentScope> {
     let cas: Vec<_> = cas.iter().map(|der| Certificate::from_der(der).to_owned()).collect();
     let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
@@ -139,6 +146,7 @@ fn settings(insecure: bool, timeout: Duration, cas: &[CertificateDer<'_>]) -> Co
         .build();
     Agent::config_builder()
         .http_status_as_error(false)
+        .proxy(None)
         .timeout_global(Some(timeout))
         .redirect_auth_headers(RedirectAuthHeaders::SameHost)
         .user_agent("nomadctl")

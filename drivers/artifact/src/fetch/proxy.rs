@@ -1,50 +1,92 @@
-//! Requests through an HTTP proxy. Some proxies allow nothing but `CONNECT`, and most allow that only to port 443, so a request
-//! asks for a tunnel first, and then sends an `http://` URL to the proxy itself.
+//! Requests through the HTTP proxy that the environment names. Some proxies allow nothing but `CONNECT`, and most allow that only to
+//! port 443, so a request asks for a tunnel first, and then sends an `http://` URL to the proxy itself.
+//!
+//! Limits: the proxy is chosen by the first URL. The target of a redirect is exempt only by its name or its very address.
 
-use ureq::http::{Response, StatusCode};
+use ureq::http::{Response, StatusCode, Uri};
 use ureq::typestate::WithoutBody;
 use ureq::{Body, Error, Proxy, ProxyProtocol, RequestBuilder};
+
+use crate::error::FetchError;
 
 /// The answers of a proxy that allows nothing but tunnels.
 const REFUSALS: [StatusCode; 3] =
     [StatusCode::FORBIDDEN, StatusCode::METHOD_NOT_ALLOWED, StatusCode::NOT_IMPLEMENTED];
 
-/// A proxy that is asked for a tunnel whatever the URL's scheme.
-pub(super) struct Tunnel(Proxy);
+/// The two ways through a proxy.
+pub(super) struct Route {
+    tunnel: Proxy,
+    forward: Proxy,
+}
 
-impl Tunnel {
-    /// Takes the proxy that the environment names; `None` if it is no HTTP proxy.
-    pub(super) fn from_environment(proxy: &Proxy) -> Option<Self> {
-        // A `Proxy` does not show its exemptions.
-        let no_proxy = std::env::var("NO_PROXY").or_else(|_| std::env::var("no_proxy"));
-        Self::new(proxy, &no_proxy.unwrap_or_default())
+impl Route {
+    /// Returns the route for a URL; `None` without a proxy. The variable of another scheme serves if its own is not set.
+    ///
+    /// # Errors
+    /// The variable names no HTTP proxy, and the server is not exempt.
+    pub(super) fn choose(
+        url: &Uri,
+        variable: impl Fn(&str) -> Option<String>,
+    ) -> Result<Option<Self>, FetchError> {
+        let set = |name: &str| variable(name).filter(|value| !value.trim().is_empty());
+        let either_case = |name: &str| set(name).or_else(|| set(&name.to_ascii_lowercase()));
+        let (names, default_port) = if url.scheme_str() == Some("https") {
+            (["HTTPS_PROXY", "ALL_PROXY", "HTTP_PROXY"], 443)
+        } else {
+            (["HTTP_PROXY", "ALL_PROXY", "HTTPS_PROXY"], 80)
+        };
+        let Some((name, value)) = names.into_iter().find_map(|name| Some((name, either_case(name)?))) else {
+            return Ok(None);
+        };
+
+        let (no_proxy, host) = (either_case("NO_PROXY").unwrap_or_default(), url.host().unwrap_or_default());
+        let is_exempt =
+            connector::is_exempt(&no_proxy, &format!("{host}:{}", url.port_u16().unwrap_or(default_port)));
+        // An exempt server may still redirect to one that is not.
+        let listed = no_proxy.split(',').map(str::trim).filter(|entry| !entry.is_empty());
+        let exempt = listed.flat_map(|entry| [entry.to_owned(), format!(".{entry}")]);
+        match Self::new(value.trim(), &Vec::from_iter(exempt.chain(is_exempt.then(|| host.to_owned())))) {
+            None if !is_exempt => {
+                Err(FetchError::Unavailable(format!("{name} is not a valid http:// or https:// URL")))
+            }
+            route => Ok(route),
+        }
     }
 
-    fn new(proxy: &Proxy, no_proxy: &str) -> Option<Self> {
-        if !matches!(proxy.protocol(), ProxyProtocol::Http | ProxyProtocol::Https) {
-            return None;
-        }
-        let mut builder =
-            Proxy::builder(proxy.protocol()).host(proxy.host()).port(proxy.port()).force_tunnel(true);
-        if let Some(username) = proxy.username() {
-            builder = builder.username(username);
-        }
-        if let Some(password) = proxy.password() {
-            builder = builder.password(password);
-        }
-        for exempt in no_proxy.split(',').map(str::trim).filter(|exempt| !exempt.is_empty()) {
-            builder = builder.no_proxy(exempt);
-        }
-        builder.build().ok().map(Self)
+    fn new(url: &str, exempt: &[String]) -> Option<Self> {
+        let is_http = |proxy: &Proxy| matches!(proxy.protocol(), ProxyProtocol::Http | ProxyProtocol::Https);
+        let proxy = Proxy::new(url).ok().filter(is_http)?;
+        let build = |tunnels| {
+            let mut builder = Proxy::builder(proxy.protocol()).host(proxy.host()).port(proxy.port());
+            if let Some(username) = proxy.username() {
+                builder = builder.username(username);
+            }
+            if let Some(password) = proxy.password() {
+                builder = builder.password(password);
+            }
+            exempt
+                .iter()
+                .fold(builder, |builder, entry| builder.no_proxy(entry))
+                .force_tunnel(tunnels)
+                .build()
+                .ok()
+        };
+        Some(Self { tunnel: build(true)?, forward: build(false)? })
     }
 
-    /// Sends a request through the tunnel. If that is refused or broken off, it is sent once more as its agent would send it.
+    /// Returns the proxy's address, unless this URL is exempt.
+    pub(super) fn proxy_of(&self, url: &Uri) -> Option<String> {
+        (!self.tunnel.is_no_proxy(url)).then(|| format!("{}:{}", self.tunnel.host(), self.tunnel.port()))
+    }
+
+    /// Sends a request through a tunnel. If that is refused or broken off, it is sent once more without one.
     pub(super) fn call(
         &self,
         request: impl Fn() -> RequestBuilder<WithoutBody>,
     ) -> Result<Response<Body>, Error> {
-        match request().config().proxy(Some(self.0.clone())).build().call() {
-            Err(Error::ConnectProxyFailed(reason)) => match request().call()? {
+        let through = |proxy: &Proxy| request().config().proxy(Some(proxy.clone())).build().call();
+        match through(&self.tunnel) {
+            Err(Error::ConnectProxyFailed(reason)) => match through(&self.forward)? {
                 // Either answer may be the one that tells the cause.
                 refusal if REFUSALS.contains(&refusal.status()) => Err(Error::ConnectProxyFailed(format!(
                     "{reason}; without a tunnel, bad response code: {}",
@@ -52,7 +94,7 @@ impl Tunnel {
                 ))),
                 response => Ok(response),
             },
-            Err(Error::Io(_) | Error::Protocol(_)) => request().call(),
+            Err(Error::Io(_) | Error::Protocol(_)) => through(&self.forward),
             outcome => outcome,
         }
     }
@@ -94,12 +136,28 @@ mod tests {
         (address, heads)
     }
 
+    fn choose(url: &str, variables: &[(&str, &str)]) -> Result<Option<Route>, FetchError> {
+        let value = |wanted: &str| {
+            variables.iter().find(|(name, _)| *name == wanted).map(|(_, value)| (*value).to_owned())
+        };
+        Route::choose(&url.parse().unwrap(), value)
+    }
+
+    /// Returns the proxy for a URL, `direct`, or the error.
+    fn way(url: &str, variables: &[(&str, &str)]) -> String {
+        match choose(url, variables) {
+            Ok(route) => route
+                .and_then(|route| route.proxy_of(&url.parse().unwrap()))
+                .unwrap_or_else(|| "direct".to_owned()),
+            Err(error) => error.to_string(),
+        }
+    }
+
     fn call(url: &str, proxy: SocketAddr, no_proxy: &str) -> Result<Response<Body>, Error> {
-        let proxy = Proxy::new(&format!("http://ann:s%40cret@{proxy}")).unwrap();
-        let tunnel = Tunnel::new(&proxy, no_proxy).unwrap();
-        let agent =
-            Agent::config_builder().http_status_as_error(false).proxy(Some(proxy)).build().new_agent();
-        tunnel.call(|| agent.get(url))
+        let proxy = format!("http://ann:s%40cret@{proxy}");
+        let route = choose(url, &[("HTTP_PROXY", &proxy), ("NO_PROXY", no_proxy)]).unwrap().unwrap();
+        let agent = Agent::config_builder().http_status_as_error(false).proxy(None).build().new_agent();
+        route.call(|| agent.get(url))
     }
 
     fn fetch(url: &str, proxy: SocketAddr, no_proxy: &str) -> String {
@@ -146,5 +204,38 @@ mod tests {
         let (server, heads) = serve(&[&[FILE]]);
         assert_eq!(fetch(&format!("http://{server}/a"), server, "other.test, 127.0.0.1"), "hi");
         assert_eq!(heads.join().unwrap()[0][0], "GET /a HTTP/1.1");
+    }
+
+    #[test]
+    fn the_scheme_chooses_between_two_proxies_and_one_serves_both() {
+        let both = [("http_proxy", "http://plain:1"), ("HTTPS_PROXY", "http://tls:2 ")];
+        assert_eq!([way("http://a/", &both), way("https://a/", &both)], ["plain:1", "tls:2"]);
+        assert_eq!([way("https://a/", &both[..1]), way("http://a/", &both[1..])], ["plain:1", "tls:2"]);
+        assert_eq!(way("http://a/", &[("HTTP_PROXY", "")]), "direct");
+    }
+
+    #[test]
+    fn a_proxy_that_cannot_be_used_is_not_bypassed() {
+        for url in ["socks5://proxy:1080", "http://ann:a b@proxy:3128"] {
+            assert_eq!(
+                way("https://a/", &[("HTTPS_PROXY", url)]),
+                "HTTPS_PROXY is not a valid http:// or https:// URL"
+            );
+            assert_eq!(way("https://a/", &[("HTTPS_PROXY", url), ("NO_PROXY", "a")]), "direct");
+        }
+    }
+
+    #[test]
+    fn exemptions_have_the_forms_of_the_manual() {
+        let variables = [
+            ("HTTP_PROXY", "http://proxy:1"),
+            ("NO_PROXY", "10.0.0.0/8, corp.test,one:81,192.168.*,fd00::/8"),
+        ];
+        for host in ["10.9.0.1", "corp.test", "files.corp.test", "one:81", "192.168.1.1", "[fd00::1]"] {
+            assert_eq!(way(&format!("http://{host}/"), &variables), "direct", "{host}");
+        }
+        for host in ["11.0.0.1", "othercorp.test", "one", "127.0.0.1"] {
+            assert_eq!(way(&format!("http://{host}/"), &variables), "proxy:1", "{host}");
+        }
     }
 }
