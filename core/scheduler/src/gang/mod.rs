@@ -98,11 +98,8 @@ pub(crate) fn place_gang(placer: &mut Placer<'_>, gang: &GangRequest<'_>) -> Gan
         return (Vec::new(), Some((0, metric)));
     }
 
-    // In another domain all members would start empty.
-    for (rank, Member { group, request }) in gang.members[..gang.required].iter().enumerate() {
-        if let Some(metric) = base.wait_for_home(gang.job, *group, request) {
-            return (Vec::new(), Some((rank, metric)));
-        }
+    if let Some(failure) = wait_for_homes(&base, gang) {
+        return (Vec::new(), Some(failure));
     }
 
     let domains = domains(&mut base, gang);
@@ -129,6 +126,20 @@ pub(crate) fn place_gang(placer: &mut Placer<'_>, gang: &GangRequest<'_>) -> Gan
         Some((_, trial)) => trial.accept(placer, gang),
         None => (Vec::new(), closest.and_then(|trial| trial.refuse(gang))),
     }
+}
+
+/// Returns the first required member that has to wait for the node with its disk. In another domain all would start empty.
+fn wait_for_homes(base: &Placer<'_>, gang: &GangRequest<'_>) -> Option<(usize, Box<AllocMetric>)> {
+    // Members may share a node. The copy also keeps passes without a domain out of the trials.
+    let mut scratch = None;
+    gang.members[..gang.required].iter().enumerate().find_map(|(rank, Member { group, request })| {
+        base.home_being_cleared(gang.job, *group, request)?;
+        let scratch = scratch.get_or_insert_with(|| base.clone());
+        if scratch.place_at_home(gang.job, *group, &mut request.clone()).is_some() {
+            return None;
+        }
+        Some((rank, scratch.wait_for_home(gang.job, *group, request)?))
+    })
 }
 
 /// Lists the domains to try: first those with free room, then those in which others could be evicted. If there is none, the

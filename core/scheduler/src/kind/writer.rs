@@ -257,6 +257,14 @@ impl Writer<'_, '_> {
             return false;
         };
         let mut request = request(self.snapshot, &place.job, at, place);
+        // Such a wait says nothing about the group's other instances, so it does not count as a failure.
+        if !self.yields
+            && let Some(metric) = self.placer.wait_for_home(&place.job, at, &request)
+        {
+            self.awaits_home = true;
+            self.builder.fail(group, Some(metric));
+            return false;
+        }
         request.penalty.extend(&outcome.reserved);
         let mut result = if self.yields {
             Err(Box::new(self.placer.untried(&place.job, at, Obstacle::Queue)))
@@ -273,7 +281,6 @@ impl Writer<'_, '_> {
                 true
             }
             Err(metric) => {
-                self.awaits_home |= self.placer.clearing_home(&place.job, at, &request).is_some();
                 *self.failures.entry((place.job.version, at)).or_default() += 1;
                 self.builder.fail(group, Some(metric));
                 false
@@ -303,7 +310,7 @@ impl Writer<'_, '_> {
 
         let unplaced = &start.members[placed.len()..];
         let is_clearing =
-            |member: &Member| self.placer.clearing_home(job, member.group, &member.request).is_some();
+            |member: &Member| self.placer.home_being_cleared(job, member.group, &member.request).is_some();
         self.awaits_home |= !unplaced.is_empty() && gang.members.iter().any(is_clearing);
         match start.fallback.as_ref().filter(|_| placed.is_empty() && !self.yields) {
             Some(fallback) => {

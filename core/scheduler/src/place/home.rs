@@ -27,26 +27,21 @@ impl Placer<'_> {
         if passes_holds { self.without_holds(place) } else { place(self) }
     }
 
-    /// Returns the metrics of its node if an instance has to wait for room there.
+    /// Returns the failure of an instance that has to wait for the node with its disk, which is full but about to have room.
     pub(crate) fn wait_for_home(
         &mut self,
         job: &Arc<Job>,
         group: usize,
         request: &Request,
     ) -> Option<Box<AllocMetric>> {
-        let row = self.awaited_home(job, group, request)?;
-        Some(self.failure_on(job, group, request.index, row))
-    }
-
-    /// Returns the row of an instance's disk if the instance has to wait for it: the row is full, but about to have room.
-    pub(super) fn awaited_home(&mut self, job: &Arc<Job>, group: usize, request: &Request) -> Option<usize> {
-        let row = self.clearing_home(job, group, request)?;
-        matches!(self.pass(job, group, request.index).0.verdict(row), Verdict::Exhausted(_)).then_some(row)
+        let row = self.home_being_cleared(job, group, request)?;
+        let is_full = matches!(self.pass(job, group, request.index).0.verdict(row), Verdict::Exhausted(_));
+        is_full.then(|| self.failure_on(job, group, request.index, row))
     }
 
     /// Returns the row of a disk that cannot move, if allocations there are stopping and the instance fits beside the others.
     /// A plan in flight counts as such a change, since it may stop as much as it places.
-    pub(crate) fn clearing_home(&self, job: &Job, group: usize, request: &Request) -> Option<usize> {
+    pub(crate) fn home_being_cleared(&self, job: &Job, group: usize, request: &Request) -> Option<usize> {
         let group = &job.task_groups[group];
         let home = request.preferred.filter(|_| group.sticky_disk().is_some_and(|disk| !disk.migrate))?;
         let row = self.cluster.row(home)?;

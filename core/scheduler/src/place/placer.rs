@@ -269,10 +269,7 @@ impl<'a> Placer<'a> {
         group: usize,
         request: &mut Request,
     ) -> Result<Placed, Box<AllocMetric>> {
-        self.try_place(job, group, request).ok_or_else(|| {
-            self.wait_for_home(job, group, request)
-                .unwrap_or_else(|| self.obstructed(job, group, request.index))
-        })
+        self.try_place(job, group, request).ok_or_else(|| self.obstructed(job, group, request.index))
     }
 
     /// Like [`Self::place`], without the work of explaining a failure.
@@ -283,7 +280,7 @@ impl<'a> Placer<'a> {
         request: &mut Request,
     ) -> Option<Placed> {
         if self.quota.exceeded(&job.task_groups[group]).is_some()
-            || self.awaited_home(job, group, request).is_some()
+            || self.wait_for_home(job, group, request).is_some()
         {
             return None;
         }

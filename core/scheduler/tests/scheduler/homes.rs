@@ -70,3 +70,30 @@ fn a_disk_that_migrates_does_not_wait() {
     let group = json!({ "EphemeralDisk": { "Sticky": true, "Migrate": true } });
     assert_eq!(nodes(&run(&update_beside(&[STOPPING, RUNNING], &group), None)), [node_id("b")]);
 }
+
+#[test]
+fn other_instances_are_placed_meanwhile() {
+    let outcome = run(
+        &update_beside(&[STOPPING, RUNNING], &json!({ "Count": 2, "EphemeralDisk": { "Sticky": true } })),
+        None,
+    );
+    let placed = outcome.plan.placements.iter().flat_map(|run| &run.placements);
+    assert_eq!(
+        Vec::from_iter(placed.map(|placement| (placement.index, placement.node))),
+        [(1, node_id("b"))]
+    );
+}
+
+#[test]
+fn a_gang_does_not_change_racks_while_only_one_of_its_members_fits() {
+    let group = json!({ "EphemeralDisk": { "Sticky": true }, "Gang": { "Same": "${meta.rack}" } });
+    let (old, new) = (json!({ "Group": group }), json!({ "Group": group, "Task": { "Env": { "V": "2" } } }));
+    let world = World::parse(&format!(
+        "node a mem=2000 meta.rack=1 attr.nomad.gangs=true
+         node b mem=2000 meta.rack=2 attr.nomad.gangs=true
+         job big service mem=700\n{STOPPING}\n{RUNNING}
+         job db service count=2 mem=500 {old}\nalloc db 0 a running\nalloc db 1 a running
+         version db count=2 mem=500 {new}\neval db job-register"
+    ));
+    assert_waits(&run(&world, None));
+}
