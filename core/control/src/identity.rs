@@ -149,12 +149,6 @@ pub(crate) fn name_of(job: &Job) -> &str {
     if job.parent_id.is_empty() { &job.id } else { &job.parent_id }
 }
 
-/// Returns the job whose rights a job has. That is the parent's parent for the launches of a job that was dispatched.
-fn owner_of<'a>(state: &'a State, job: &'a Job) -> &'a str {
-    let parent = state.job(&JobKey::new(job.namespace.as_str(), name_of(job)));
-    name_of(parent.filter(|_| !job.parent_id.is_empty()).map_or(job, AsRef::as_ref))
-}
-
 /// The identity as the job describes it; every task has a default one.
 fn identity_of(alloc: &Alloc, wanted: &IdentityRequest<'_>) -> Option<Identity> {
     let group = alloc.job.group(&alloc.group)?;
@@ -206,7 +200,7 @@ pub fn workload_of(state: &State, claims: &Value) -> Option<Workload> {
     let agrees = claims["nomad_job_id"] == parent && claims["nomad_namespace"] == job.namespace.as_str();
     agrees.then(|| Workload {
         alloc: id,
-        job: JobKey::new(job.namespace.as_str(), owner_of(state, job)),
+        job: JobKey::new(job.namespace.as_str(), state.owner_of(job)),
         group: Name::clone(&alloc.group),
         task: Name::from(claims["nomad_task"].as_str().unwrap_or_default()),
         ends: claims["exp"].as_i64().map(|seconds| Timestamp(Nanos::from_secs(seconds).0)),
@@ -218,7 +212,7 @@ pub fn workload_of(state: &State, claims: &Value) -> Option<Workload> {
 pub fn permit_of_task(state: &State, alloc: &Alloc, task: &str) -> Permit {
     let workload = acl::Workload {
         namespace: alloc.job.namespace.clone(),
-        job: owner_of(state, &alloc.job).to_owned(),
+        job: state.owner_of(&alloc.job).to_owned(),
         group: alloc.group.to_string(),
         task: task.to_owned(),
     };

@@ -45,6 +45,17 @@ impl State {
         self.job_children.get(key).into_iter().flatten()
     }
 
+    /// Returns the ID of the job whose rights and variables a job has: its own, its parent's, or for a launch of a dispatched job
+    /// that of the parent's parent.
+    #[must_use]
+    pub fn owner_of<'a>(&'a self, job: &'a Job) -> &'a str {
+        if job.parent_id.is_empty() {
+            return &job.id;
+        }
+        let parent = self.job(&JobKey::new(job.namespace.as_str(), job.parent_id.as_str()));
+        &parent.filter(|parent| !parent.parent_id.is_empty()).map_or(job, AsRef::as_ref).parent_id
+    }
+
     /// The dispatched children of a job that have started and wait for their next allocation.
     pub fn interrupted_children(&self, parent: &JobKey) -> impl Iterator<Item = &JobKey> {
         self.orders.pending_again.iter().filter(move |child| {

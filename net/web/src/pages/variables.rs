@@ -124,9 +124,10 @@ fn list(question: &Question, prefix: &str, rows: &[Row<'_>]) -> Markup {
 
 /// The variables that a job's tasks can read without a policy.
 pub(super) fn of_job(state: &State, reader: &Reader<'_>, question: &Question, job: &Job) -> Markup {
-    let own = own_path(job);
-    let keys =
-        implicit_paths(job).into_iter().map(|path| VariableKey::new(job.namespace.as_str(), path.as_str()));
+    let own = own_path(state, job);
+    let keys = implicit_paths(state, job)
+        .into_iter()
+        .map(|path| VariableKey::new(job.namespace.as_str(), path.as_str()));
     let found = keys.filter(|key| may(reader, "list", key)).filter_map(|key| state.variable(&key));
     let rows: Vec<Row<'_>> =
         found.map(|variable| Row { name: &variable.key.path, variable, below: 0 }).collect();
@@ -139,13 +140,12 @@ pub(super) fn of_job(state: &State, reader: &Reader<'_>, question: &Question, jo
     }
 }
 
-/// A launched job has the variables of its parent.
-fn own_path(job: &Job) -> String {
-    format!("nomad/jobs/{}", if job.parent_id.is_empty() { &job.id } else { &job.parent_id })
+fn own_path(state: &State, job: &Job) -> String {
+    format!("nomad/jobs/{}", state.owner_of(job))
 }
 
-fn implicit_paths(job: &Job) -> Vec<String> {
-    let own = own_path(job);
+fn implicit_paths(state: &State, job: &Job) -> Vec<String> {
+    let own = own_path(state, job);
     let mut paths = vec!["nomad/jobs".to_owned(), own.clone()];
     for group in &job.task_groups {
         paths.push(format!("{own}/{}", group.name));
@@ -160,7 +160,7 @@ fn readers(state: &State, reader: &Reader<'_>, key: &VariableKey) -> Markup {
     let job = id.and_then(|id| state.job(&JobKey::new(&*key.namespace, id)));
     let job = job.filter(|job| {
         reader.may(Right::ReadJob(&job.namespace))
-            && implicit_paths(job).iter().any(|path| **path == *key.path)
+            && implicit_paths(state, job).iter().any(|path| **path == *key.path)
     });
     let attached = state.acl_policies().filter(|_| reader.may(Right::Manage)).filter_map(|stored| {
         let workload = stored.policy.job_acl.as_ref().filter(|one| !one.job.is_empty())?;
