@@ -35,12 +35,11 @@ impl Rules {
         });
 
         let paths = self.namespaces.iter().flat_map(|rule| rule.variables.iter().flatten());
-        let paths = paths.filter(|rule| rule.path.starts_with('/'));
-        names.chain(
-            paths.map(|rule| {
-                format!("invalid variable path {:?}: it cannot start with a leading '/'", rule.path)
-            }),
-        )
+        let paths =
+            paths.map(|rule| &rule.path).filter(|path| path.starts_with('/') || path.contains([',', ' ']));
+        names.chain(paths.map(|path| {
+            format!("invalid variable path {path:?}: a rule has one path or pattern, without a leading '/'")
+        }))
     }
 }
 

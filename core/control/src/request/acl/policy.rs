@@ -76,6 +76,7 @@ mod tests {
 
         for (rules, named) in [
             (&*of_path("/sec/*"), "/sec/*"),
+            (&*of_path("db/*,sec/*"), "db/*,sec/*"),
             (r#"namespace "dev,prod" { policy = "deny" }"#, "dev,prod"),
             (r#"node_pool "a b" { policy = "deny" }"#, "a b"),
         ] {
