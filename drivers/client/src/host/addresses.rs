@@ -57,7 +57,7 @@ impl Addresses {
         }
     }
 
-    /// Returns false while a change waits to be confirmed, or an address is lost.
+    /// Returns false if it wants another look soon: a change waits to be confirmed, or a lost address is in use or may be late.
     pub(super) async fn follow(&mut self, shared: &Shared, engine: &mpsc::Sender<Message>) -> bool {
         let Some(interfaces) = interfaces(shared).await else { return true };
         let node = shared.node.current();
@@ -81,7 +81,7 @@ impl Addresses {
         self.note_stand_in(shared);
         report(shared, &change.lost);
         (self.lost, self.pending) = (change.lost, None);
-        self.lost.is_empty()
+        self.lost.is_empty() || (self.started.elapsed() >= LATEST && !has_ports_on(shared, &self.lost))
     }
 
     /// Returns the networks that the node should announce instead of the `known` ones.
@@ -146,6 +146,15 @@ fn lost(
     let left = ports().filter(|port| is_left_behind(port, networks, stand_in)).map(|port| &port.host_ip);
     let used = ports().map(|port| &port.host_ip).chain(on_offer(networks));
     used.filter(|ip| is_gone(ip, interfaces)).chain(left).cloned().collect()
+}
+
+fn has_ports_on(shared: &Shared, addresses: &BTreeSet<Name>) -> bool {
+    shared
+        .allocs
+        .live()
+        .iter()
+        .flat_map(|context| &context.assigned.ports)
+        .any(|port| addresses.contains(&port.host_ip))
 }
 
 /// Returns the addresses on which the scheduler gives out ports: the node's own, and those of named networks.
