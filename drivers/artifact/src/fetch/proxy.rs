@@ -40,11 +40,15 @@ impl Route {
         };
 
         let (no_proxy, host) = (either_case("NO_PROXY").unwrap_or_default(), url.host().unwrap_or_default());
-        let is_exempt =
-            connector::is_exempt(&no_proxy, &format!("{host}:{}", url.port_u16().unwrap_or(default_port)));
+        let listed = || no_proxy.split(',').map(str::trim).filter(|entry| !entry.is_empty());
+        let is_exempt = listed().filter_map(prefix).any(|prefix| host.starts_with(prefix))
+            || connector::is_exempt(&no_proxy, &format!("{host}:{}", url.port_u16().unwrap_or(default_port)));
+
         // An exempt server may still redirect to one that is not.
-        let listed = no_proxy.split(',').map(str::trim).filter(|entry| !entry.is_empty());
-        let exempt = listed.flat_map(|entry| [entry.to_owned(), format!(".{entry}")]);
+        let exempt = listed().flat_map(|entry| match prefix(entry) {
+            Some(prefix) => vec![format!("{prefix}*")],
+            None => vec![entry.to_owned(), format!(".{entry}")],
+        });
         match Self::new(value.trim(), &Vec::from_iter(exempt.chain(is_exempt.then(|| host.to_owned())))) {
             None if !is_exempt => {
                 Err(FetchError::Unavailable(format!("{name} is not a valid http:// or https:// URL")))
@@ -98,6 +102,11 @@ impl Route {
             outcome => outcome,
         }
     }
+}
+
+/// Returns the start of the hosts that an entry of `NO_PROXY` such as `192.168.*` or `192.168.` stands for.
+fn prefix(entry: &str) -> Option<&str> {
+    entry.strip_suffix('*').or_else(|| entry.ends_with('.').then_some(entry))
 }
 
 #[cfg(test)]
@@ -221,7 +230,12 @@ mod tests {
                 way("https://a/", &[("HTTPS_PROXY", url)]),
                 "HTTPS_PROXY is not a valid http:// or https:// URL"
             );
-            assert_eq!(way("https://a/", &[("HTTPS_PROXY", url), ("NO_PROXY", "a")]), "direct");
+            for exempt in ["192.168.1.1", "192.168.*", "192.168.", "*"] {
+                assert_eq!(
+                    way("https://192.168.1.1/", &[("HTTPS_PROXY", url), ("NO_PROXY", exempt)]),
+                    "direct"
+                );
+            }
         }
     }
 
