@@ -33,7 +33,11 @@ pub(super) fn has_volume(state: &State, job: &Job, index: u32, node: NodeId) -> 
     // An allocation that has outlived a purge has its volume without a claim.
     let is_inherited = |alloc: &&Arc<Alloc>| {
         let is_sticky = job.task_groups[0].sticky_volumes().next().is_some() && !job.kind().is_system();
+        // A canary stands for its instance only if nothing else does.
+        let is_beside_instance = alloc.is_canary()
+            && state.allocs_of_job(&job.key()).any(|other| other.index == alloc.index && !other.is_canary());
         is_sticky
+            && !is_beside_instance
             && alloc.create_index < job.create_index
             && (alloc.job.create_index == job.create_index || !alloc.is_terminal())
     };
