@@ -6,7 +6,7 @@ use std::sync::Arc;
 use model::{Alloc, DeploymentId, Eval, Job, Name, Outcome, QueueRole, TaskGroup};
 use state::Snapshot;
 
-use super::hold::{hold_through_delays, next_hold};
+use super::hold::{hold_homes, hold_through_delays, next_hold};
 use super::quota_hold::next_quota_hold;
 use super::stay::Stay;
 use super::writer::Writer;
@@ -117,12 +117,9 @@ fn plan(
         placer: &mut placer,
         builder: &mut builder,
         failures: BTreeMap::new(),
-        awaits_home: false,
     };
     writer.write(&outcomes);
-    if writer.awaits_home {
-        followups.wait_for(snapshot, options.now, "room on the node with a sticky disk");
-    }
+    hold_homes(&scope, placer.awaited_homes(), &mut followups);
 
     follow_own_stops(&scope, &mut builder.plan.stops, &mut followups);
     record_shortenings(&scope, &mut builder.plan.updates, &mut followups);

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use model::{ClientStatus, EvalStatus, HeldRoom, Hold, Nanos, QueueRole};
+use model::{ClientStatus, EvalStatus, EvalTrigger, HeldRoom, Hold, Nanos, QueueRole};
 
 use super::writer::gang_request;
 use crate::cluster::Cluster;
@@ -57,6 +57,25 @@ pub(super) fn next_hold(
         job_modify_index: job.job_modify_index,
         ..planned
     }))
+}
+
+/// Holds the room that instances wait for on the nodes with their disks, until an evaluation looks again. That wait can end without
+/// any room becoming free, as when the node fails.
+pub(super) fn hold_homes(scope: &Scope<'_>, nodes: Vec<HeldRoom>, followups: &mut Followups<'_>) {
+    let Scope { snapshot, job, now, .. } = *scope;
+    if nodes.is_empty() {
+        return;
+    }
+    followups.wait_for(snapshot, now, "room on the node with a sticky disk");
+    let poll = followups.created.iter_mut().find(|eval| eval.trigger == EvalTrigger::RollingUpdate);
+    if let Some(poll) = poll.filter(|_| snapshot.config.queue().holds) {
+        poll.hold = Some(Arc::new(Hold {
+            since: now,
+            job_modify_index: job.job_modify_index,
+            latest_start: None,
+            nodes,
+        }));
+    }
 }
 
 /// Gives each evaluation that will restart a failed gang a hold on the room of its members.

@@ -5,6 +5,7 @@ mod generic;
 mod give_way;
 mod hold;
 mod quota_hold;
+mod return_home;
 mod service;
 mod stay;
 mod sysbatch;

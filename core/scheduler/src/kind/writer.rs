@@ -32,15 +32,14 @@ pub(super) struct Writer<'w, 'a> {
     pub(super) builder: &'w mut PlanBuilder<'a>,
     /// The placements that found no node, by job version and position of the group. An older version may fit where its canary does not.
     pub(super) failures: BTreeMap<(u64, usize), usize>,
-    /// Whether an instance may be waiting for room on the node with its disk. That wait can end without any room becoming free.
-    pub(super) awaits_home: bool,
 }
 
 /// The placements of a group that still need a node.
-struct Unplaced<'o> {
+#[derive(Clone)]
+pub(super) struct Unplaced<'o> {
     /// Those whose predecessors go on if they find none.
-    updates: Vec<PendingPlacement>,
-    others: Vec<&'o PendingPlacement>,
+    pub(super) updates: Vec<PendingPlacement>,
+    pub(super) others: Vec<&'o PendingPlacement>,
 }
 
 impl Writer<'_, '_> {
@@ -51,7 +50,10 @@ impl Writer<'_, '_> {
             outcomes.iter().flat_map(|outcome| self.stopping_predecessors(outcome)).collect();
         stopping.iter().for_each(|alloc| self.placer.stop(alloc));
         let unplaced: Vec<_> = outcomes.iter().map(|outcome| self.return_home(outcome)).collect();
-        self.replace_jointly(outcomes, &unplaced);
+        let unplaced = self.replace_around_disks(outcomes, &unplaced).unwrap_or_else(|| {
+            self.replace_jointly(outcomes, &unplaced);
+            unplaced
+        });
         for (group, outcome) in outcomes.iter().enumerate() {
             self.place(outcome, &unplaced[group].others);
             if let Some(start) = &outcome.gang {
@@ -112,45 +114,9 @@ impl Writer<'_, '_> {
         }
     }
 
-    /// Places the instances that fit where their data is, before others take that room. Returns the rest.
-    fn return_home<'o>(&mut self, outcome: &'o GroupOutcome) -> Unplaced<'o> {
-        let update = |(index, alloc): &(u32, Arc<Alloc>)| PendingPlacement {
-            index: *index,
-            previous: Some(Arc::clone(alloc)),
-            reschedule: false,
-            stop_previous: false,
-            lost: false,
-            inherited: Vec::new(),
-            canary: false,
-            job: Arc::clone(self.job),
-        };
-        let mut unplaced = Unplaced {
-            updates: outcome.destructive.iter().map(update).collect(),
-            others: outcome.place.iter().collect(),
-        };
-        if self.yields || !self.job.group(&outcome.group).is_some_and(TaskGroup::is_stateful) {
-            return unplaced;
-        }
-
-        unplaced.updates.retain(|place| !self.update(place, |writer| writer.place_at_home(outcome, place)));
-        unplaced.others.retain(|place| {
-            let leaving = place.previous.as_deref().filter(|_| place.stop_previous);
-            !self.in_room_of(leaving, |writer| writer.place_at_home(outcome, place))
-        });
-        unplaced
-    }
-
-    fn place_at_home(&mut self, outcome: &GroupOutcome, place: &PendingPlacement) -> bool {
-        let Some(at) = place.job.group_position(&outcome.group) else { return false };
-        let mut request = request(self.snapshot, &place.job, at, place);
-        let Some(placed) = self.placer.place_at_home(&place.job, at, &mut request) else { return false };
-        self.record(outcome, place, placed);
-        true
-    }
-
     /// Replaces allocations as if all had released their CSI volumes, so that those which share one can change their node or access
     /// mode together. One that is not replaced keeps its volumes and could lock the others out, so the try is then taken back.
-    fn replace_jointly(&mut self, outcomes: &[GroupOutcome], unplaced: &[Unplaced<'_>]) {
+    pub(super) fn replace_jointly(&mut self, outcomes: &[GroupOutcome], unplaced: &[Unplaced<'_>]) {
         let mut leaving: Vec<&Alloc> = unplaced
             .iter()
             .flat_map(|group| &group.updates)
@@ -195,7 +161,11 @@ impl Writer<'_, '_> {
     }
 
     /// Stops a predecessor if `attempt` succeeds in its room, and returns whether it did.
-    fn update(&mut self, place: &PendingPlacement, attempt: impl FnOnce(&mut Self) -> bool) -> bool {
+    pub(super) fn update(
+        &mut self,
+        place: &PendingPlacement,
+        attempt: impl FnOnce(&mut Self) -> bool,
+    ) -> bool {
         let has_succeeded = self.in_room_of(place.previous.as_deref(), attempt);
         if let Some(previous) = place.previous.as_ref().filter(|_| has_succeeded) {
             self.builder.stop(&Stop::new(Arc::clone(previous), StopReason::Updating));
@@ -204,7 +174,11 @@ impl Writer<'_, '_> {
     }
 
     /// Frees the room of an allocation for an attempt at a placement, and gives it back if that fails.
-    fn in_room_of(&mut self, leaving: Option<&Alloc>, attempt: impl FnOnce(&mut Self) -> bool) -> bool {
+    pub(super) fn in_room_of(
+        &mut self,
+        leaving: Option<&Alloc>,
+        attempt: impl FnOnce(&mut Self) -> bool,
+    ) -> bool {
         let Some(alloc) = leaving else { return attempt(self) };
         self.placer.stop(alloc);
         let is_placed = attempt(self);
@@ -227,7 +201,7 @@ impl Writer<'_, '_> {
     }
 
     /// Adds an allocation that has found a node to the plan.
-    fn record(&mut self, outcome: &GroupOutcome, place: &PendingPlacement, placed: Placed) {
+    pub(super) fn record(&mut self, outcome: &GroupOutcome, place: &PendingPlacement, placed: Placed) {
         let extras = Extras { index: place.index, canary: place.canary, rare: self.rare(place) };
         self.builder.place(&place.job, &outcome.group, self.deployment_of(&place.job), placed, extras);
         if let Some(previous) = place.previous.as_ref().filter(|_| place.stop_previous) {
@@ -257,14 +231,6 @@ impl Writer<'_, '_> {
             return false;
         };
         let mut request = request(self.snapshot, &place.job, at, place);
-        // Such a wait says nothing about the group's other instances, so it does not count as a failure.
-        if !self.yields
-            && let Some(metric) = self.placer.wait_for_home(&place.job, at, &request)
-        {
-            self.awaits_home = true;
-            self.builder.fail(group, Some(metric));
-            return false;
-        }
         request.penalty.extend(&outcome.reserved);
         let mut result = if self.yields {
             Err(Box::new(self.placer.untried(&place.job, at, Obstacle::Queue)))
@@ -309,9 +275,7 @@ impl Writer<'_, '_> {
         }
 
         let unplaced = &start.members[placed.len()..];
-        let is_clearing =
-            |member: &Member| self.placer.home_being_cleared(job, member.group, &member.request).is_some();
-        self.awaits_home |= !unplaced.is_empty() && gang.members.iter().any(is_clearing);
+
         match start.fallback.as_ref().filter(|_| placed.is_empty() && !self.yields) {
             Some(fallback) => {
                 let (placed, _) = place_gang(self.placer, &gang_request(self.snapshot, fallback));
@@ -324,6 +288,11 @@ impl Writer<'_, '_> {
                 self.record_gang(fallback, placed);
             }
             None => self.record_gang(start, placed),
+        }
+        for Member { group, request } in
+            gang.members.iter().rev().take(unplaced.len()).filter(|_| !self.yields)
+        {
+            self.placer.keep_home(job, *group, request);
         }
 
         // The group that did not fit has the counts of the nodes; the others only wait with it.
@@ -424,7 +393,7 @@ pub(super) fn gang_request<'a>(snapshot: &State, start: &'a GangStart) -> GangRe
 }
 
 /// Builds the request for a placement, with the nodes to prefer and to avoid.
-fn request(snapshot: &State, job: &Job, group: usize, place: &PendingPlacement) -> Request {
+pub(super) fn request(snapshot: &State, job: &Job, group: usize, place: &PendingPlacement) -> Request {
     let previous = place.previous.as_deref();
     let preferred = previous
         .and_then(|previous| snapshot.rebalance_destination(previous.id))

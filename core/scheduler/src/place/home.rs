@@ -1,9 +1,12 @@
-//! Placement of an instance on the node that has its data.
+//! Placement of an instance on the node that has its data, and the wait for room there.
 
 use std::sync::Arc;
 
-use model::{Alloc, AllocMetric, DesiredStatus, Job};
+use model::{
+    Alloc, AllocId, AllocMetric, Assigned, DesiredStatus, GroupAsk, HeldRoom, Job, Name, NodeId, TaskGroup,
+};
 
+use super::change::{Change, ChangeKind};
 use super::placer::{Placed, Placer};
 use super::request::Request;
 use super::tally::Verdict;
@@ -39,25 +42,67 @@ impl Placer<'_> {
         is_full.then(|| self.failure_on(job, group, request.index, row))
     }
 
-    /// Returns the row of a disk that cannot move, if allocations there are stopping and the instance fits beside the others.
+    /// Keeps the plan's other placements out of the room that an instance may be waiting for, and notes that room for a hold.
+    pub(crate) fn keep_home(&mut self, job: &Job, group: usize, request: &Request) {
+        let Some(row) = self.home_being_cleared(job, group, request) else { return };
+        let (group, node, assigned) = (&job.task_groups[group], self.cluster.id(row), Assigned::default());
+        let (ask, index) = (GroupAsk::of(group), request.index);
+        self.cluster.add(row, &Claim { id: AllocId::NONE, ask, group: None, assigned: &assigned, index });
+        let name = Name::from(group.name.as_str());
+        self.log.push(Change { node, row: Some(row), group: name, kind: ChangeKind::Added, live: true });
+
+        let leaving = self.snapshot().allocs_on_node(node).filter(|alloc| !alloc.client_terminal());
+        let leaving =
+            leaving.filter(|alloc| is_stopping(alloc) || is_instance(alloc, job, &group.name, index));
+        let room = self.awaited_homes.entry(node).or_insert_with(|| HeldRoom::empty(node));
+        room.add(group, &assigned);
+        room.awaited.extend(leaving.map(|alloc| alloc.id));
+        room.awaited.sort_unstable();
+        room.awaited.dedup();
+    }
+
+    /// Returns the room that [`Self::keep_home`] has kept, in the order of the nodes.
+    pub(crate) fn awaited_homes(&self) -> Vec<HeldRoom> {
+        self.awaited_homes.values().cloned().collect()
+    }
+
+    /// Returns the row of a disk that cannot move, if allocations there are stopping and the instance fits beside those that stay.
     /// A plan in flight counts as such a change, since it may stop as much as it places.
     pub(crate) fn home_being_cleared(&self, job: &Job, group: usize, request: &Request) -> Option<usize> {
         let group = &job.task_groups[group];
-        let home = request.preferred.filter(|_| group.sticky_disk().is_some_and(|disk| !disk.migrate))?;
+        let home = request.preferred.filter(|_| has_fixed_disk(group))?;
         let row = self.cluster.row(home)?;
         let live = || self.snapshot().allocs_on_node(home).filter(|alloc| !alloc.client_terminal());
-        let is_stopping = |alloc: &Alloc| alloc.desired != DesiredStatus::Run;
         if !self.reserved.contains(&row) && !live().any(|alloc| is_stopping(alloc)) {
             return None;
         }
 
-        let is_predecessor = |alloc: &Alloc| {
-            alloc.index == request.index && *alloc.group == *group.name && alloc.job_key() == job.key()
+        let is_outdated = |alloc: &Alloc| alloc.job_key() == job.key() && alloc.job.version < job.version;
+        let leaves = |alloc: &Alloc| {
+            is_stopping(alloc) || is_outdated(alloc) || is_instance(alloc, job, &group.name, request.index)
         };
         let mut used = NodeUse::default();
-        for alloc in live().filter(|alloc| !is_stopping(alloc) && !is_predecessor(alloc)) {
+        for alloc in live().filter(|alloc| !leaves(alloc)) {
             used.add(&Claim::of(alloc));
         }
         has_room(self.cluster.node(row), &mut used, group).then_some(row)
     }
+
+    /// Whether everything fits that is on a node with this plan.
+    pub(crate) fn fits_on(&mut self, node: NodeId) -> bool {
+        self.cluster.row(node).is_none_or(|row| self.cluster.fits(row))
+    }
+}
+
+/// Whether a group has a disk that it would lose on another node.
+pub(crate) fn has_fixed_disk(group: &TaskGroup) -> bool {
+    group.sticky_disk().is_some_and(|disk| !disk.migrate)
+}
+
+fn is_stopping(alloc: &Alloc) -> bool {
+    alloc.desired != DesiredStatus::Run
+}
+
+fn is_instance(alloc: &Alloc, job: &Job, group: &str, index: u32) -> bool {
+    alloc.index == index && *alloc.group == *group && alloc.job_key() == job.key()
 }

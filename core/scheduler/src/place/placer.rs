@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use model::{
-    Alloc, AllocId, AllocMetric, Assigned, Eval, Job, Name, NodeId, NodePool, NodeScore, Obstacle,
-    PassMetrics, SchedulerConfig, TaskGroup,
+    Alloc, AllocId, AllocMetric, Assigned, Eval, HeldRoom, Job, Name, NodeId, NodePool, NodeScore,
+    PassMetrics, SchedulerConfig,
 };
 use state::State;
 
@@ -19,7 +19,7 @@ use super::tally::Verdict;
 use crate::cluster::Cluster;
 use crate::feasible::Feasibility;
 use crate::in_flight::InFlightPlans;
-use crate::quota::{Overrun, QuotaLedger};
+use crate::quota::QuotaLedger;
 use crate::rank::Algorithm;
 use crate::usage::Claim;
 
@@ -27,8 +27,6 @@ use crate::usage::Claim;
 const DETAILED: usize = 1_000;
 /// Closed passes that are kept for other groups.
 const SPARE: usize = 8;
-/// Failed groups of an evaluation that name their near misses: each takes a look at all nodes, and room in the log.
-const EXPLAINED: usize = 1_000;
 
 /// One allocation that found a node.
 #[derive(Debug, Clone)]
@@ -58,7 +56,7 @@ pub(crate) struct Placer<'a> {
     pub(super) cluster: Cluster<'a>,
     /// The job's allocations before the plan; read when the first pass is created.
     existing: Option<Log>,
-    log: Log,
+    pub(super) log: Log,
     /// Boxed, since a pass is large and a map has room for eleven at least.
     pub(super) passes: BTreeMap<(u64, usize), Box<GroupPass>>,
     /// The class eligibility found by passes that have been closed.
@@ -76,10 +74,12 @@ pub(crate) struct Placer<'a> {
     pub(super) holds: Holds,
     /// The rows on which plans in flight place.
     pub(super) reserved: BTreeSet<usize>,
+    /// The room that instances wait for on the nodes with their disks.
+    pub(super) awaited_homes: BTreeMap<NodeId, HeldRoom>,
     pub(super) eval: &'a Eval,
     seed: u64,
     placed: usize,
-    failed: usize,
+    pub(super) failed: usize,
     spread_weight: f64,
     ruled_out: RuledOut,
     /// About how many allocations the next groups place.
@@ -120,6 +120,7 @@ impl<'a> Placer<'a> {
             quota: QuotaLedger::of(snapshot, &eval.job),
             holds: Holds::default(),
             reserved: BTreeSet::new(),
+            awaited_homes: BTreeMap::new(),
             eval,
             seed,
             placed: 0,
@@ -304,72 +305,6 @@ impl<'a> Placer<'a> {
             PreemptingSelection { selection: pass.select(cluster, request, detail)?, evicted: Vec::new() };
         let pass = self.report(job, group, request.index);
         Some(self.commit(job, group, request, chosen, pass))
-    }
-
-    /// Returns the metrics of an allocation that [`Self::try_place`] did not place.
-    pub(crate) fn obstructed(&mut self, job: &Arc<Job>, group: usize, index: u32) -> Box<AllocMetric> {
-        self.over_quota(&job.task_groups[group]).unwrap_or_else(|| {
-            let mut metric = self.failure(job, group, index);
-            self.account_for_holds(job, group, index, &mut metric);
-            Box::new(metric)
-        })
-    }
-
-    /// Returns the metrics of a group that is not placed whatever the nodes have.
-    pub(crate) fn untried(&mut self, job: &Arc<Job>, group: usize, obstacle: Obstacle) -> AllocMetric {
-        let (pass, cluster) = self.pass(job, group, 0);
-        let pass = PassMetrics { obstacle: Some(obstacle), ..pass.metrics(cluster) };
-        AllocMetric { pass: Arc::new(pass), ..AllocMetric::default() }
-    }
-
-    /// Returns the metrics of a group that found no node, with near misses for the first [`EXPLAINED`] groups.
-    pub(crate) fn failure(&mut self, job: &Arc<Job>, group: usize, index: u32) -> AllocMetric {
-        self.failed += 1;
-        let explains = self.failed <= EXPLAINED;
-        let (pass, cluster) = self.pass(job, group, index);
-        let pass = if explains { pass.failure(cluster, index) } else { pass.bare_failure(cluster) };
-        AllocMetric { pass: Arc::new(pass), scores: Vec::new(), coalesced_failures: 0 }
-    }
-
-    /// Returns the metrics of an allocation that found no room on the one row that it is for.
-    pub(super) fn failure_on(
-        &mut self,
-        job: &Arc<Job>,
-        group: usize,
-        index: u32,
-        row: usize,
-    ) -> Box<AllocMetric> {
-        let (pass, cluster) = self.pass(job, group, index);
-        let pass = Arc::new(pass.failure_on(cluster, index, row));
-        Box::new(AllocMetric { pass, scores: Vec::new(), coalesced_failures: 0 })
-    }
-
-    /// Returns the metrics of the failure if one more allocation of a group would exceed the namespace's quota.
-    fn over_quota(&self, group: &TaskGroup) -> Option<Box<AllocMetric>> {
-        self.quota_failure(self.quota.exceeded(group))
-    }
-
-    /// The same for one allocation of each of these groups together.
-    pub(crate) fn over_quota_with<'g>(
-        &self,
-        groups: impl Iterator<Item = &'g TaskGroup>,
-    ) -> Option<Box<AllocMetric>> {
-        self.quota_failure(self.quota.exceeded_by_all(groups))
-    }
-
-    fn quota_failure(&self, overrun: Option<Overrun>) -> Option<Box<AllocMetric>> {
-        let Overrun { kind: limit, limits: quota_exhausted } = overrun?;
-        let candidate_set = self.cluster.candidate_set();
-        let nodes = u32::try_from(candidate_set.len()).unwrap_or(u32::MAX);
-        let pass = PassMetrics {
-            nodes_evaluated: nodes,
-            nodes_in_pool: nodes,
-            nodes_available: candidate_set.available.clone(),
-            quota_exhausted,
-            limit,
-            ..PassMetrics::default()
-        };
-        Some(Box::new(AllocMetric { pass: Arc::new(pass), ..AllocMetric::default() }))
     }
 
     /// The best row on which others can make room, of all or of the `only` one.

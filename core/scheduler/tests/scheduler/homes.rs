@@ -97,3 +97,42 @@ fn a_gang_does_not_change_racks_while_only_one_of_its_members_fits() {
     ));
     assert_waits(&run(&world, None));
 }
+
+/// An update of a job with the groups `db` and `web`, from and to these sizes in MB. Both run on `a`, which has 1,000.
+fn resized(from: [u32; 2], to: [u32; 2], more: &str) -> World {
+    let job = |[db, web]: [u32; 2], version: &str| {
+        let group = |name: &str, memory: u32| {
+            json!({
+                "Name": name, "Count": u32::from(memory > 0), "EphemeralDisk": { "Sticky": name == "db" },
+                "Tasks": [{ "Name": "t", "Driver": "exec", "Env": { "V": version }, "Resources": { "MemoryMB": memory.max(10) } }],
+            })
+        };
+        json!({ "TaskGroups": [group("db", db), group("web", web)] })
+    };
+    let web = if from[1] > 0 { "alloc app 0 a running group=web id=web v=0" } else { "" };
+    World::parse(&format!(
+        "node a mem=1000\n{more}\njob app service {}\nalloc app 0 a running group=db\n{web}\nversion app {}\neval app job-register",
+        job(from, "1"),
+        job(to, "2"),
+    ))
+}
+
+#[test]
+fn an_instance_grows_into_the_room_of_a_group_that_is_replaced_with_it() {
+    let placed = |to, more| nodes(&run(&resized([300, 600], to, more), None));
+    let [a, b] = ["a", "b"].map(node_id);
+    assert_eq!(placed([600, 300], ""), [a, a]);
+    assert_eq!(placed([600, 600], "node b mem=1000"), [a, b]);
+    assert_eq!(placed([600, 600], ""), [a], "the old `web` has nowhere to go, so only it is replaced");
+}
+
+#[test]
+fn the_awaited_room_is_kept_from_the_job_and_held_against_others() {
+    let holds = json!({ "QueueConfig": { "HoldsEnabled": true } });
+    let more = format!("config {holds}\nnode b mem=4000\njob big service mem=450\n{STOPPING}");
+    let outcome = run(&resized([200, 0], [700, 340], &more), None);
+    assert_eq!(nodes(&outcome), [node_id("b")]);
+
+    let hold = outcome.created.iter().find_map(|eval| eval.hold.as_ref()).unwrap();
+    assert_eq!(hold.on(node_id("a")).map(|room| (room.memory_mb, room.awaited.len())), Some((700, 2)));
+}

@@ -219,7 +219,7 @@ impl Ledger {
                     && previous.is_some_and(|last| state.lineage(last.id).any(|alloc| alloc.node == node))
             };
             plain_search::places(state, job, node, leaves) > placements().filter(has_returned).count()
-                && state.holds().all(|held| held.hold.on(node).is_none())
+                && state.holds().all(|held| held.job.id == job.id || held.hold.on(node).is_none())
         };
 
         // The members of such a gang follow each other to another rack.
