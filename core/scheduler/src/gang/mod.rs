@@ -80,8 +80,10 @@ impl GangRequest<'_> {
     }
 }
 
-/// Members that were placed, by their positions, and the first that was not with its metrics.
-pub(crate) type GangPlacement = (Vec<(usize, Placed)>, Option<(usize, Box<AllocMetric>)>);
+/// The position of a member that was not placed, with its metrics.
+pub(crate) type GangFailure = (usize, Box<AllocMetric>);
+/// Members that were placed, by their positions, and the first that was not.
+pub(crate) type GangPlacement = (Vec<(usize, Placed)>, Option<GangFailure>);
 
 /// Places at least the required members, or leaves the plan as it is. The placed ones are always the lowest ranks.
 pub(crate) fn place_gang(placer: &mut Placer<'_>, gang: &GangRequest<'_>) -> GangPlacement {
@@ -96,10 +98,6 @@ pub(crate) fn place_gang(placer: &mut Placer<'_>, gang: &GangRequest<'_>) -> Gan
     let required = gang.members[..gang.required].iter().map(|member| &gang.job.task_groups[member.group]);
     if let Some(metric) = base.over_quota_with(required) {
         return (Vec::new(), Some((0, metric)));
-    }
-
-    if let Some(failure) = wait_for_homes(&base, gang) {
-        return (Vec::new(), Some(failure));
     }
 
     let domains = domains(&mut base, gang);
@@ -129,12 +127,16 @@ pub(crate) fn place_gang(placer: &mut Placer<'_>, gang: &GangRequest<'_>) -> Gan
 }
 
 /// Returns the first required member that has to wait for the node with its disk. In another domain all would start empty.
-fn wait_for_homes(base: &Placer<'_>, gang: &GangRequest<'_>) -> Option<(usize, Box<AllocMetric>)> {
+pub(crate) fn wait_for_homes(placer: &Placer<'_>, gang: &GangRequest<'_>) -> Option<GangFailure> {
     // Members may share a node. The copy also keeps passes without a domain out of the trials.
     let mut scratch = None;
     gang.members[..gang.required].iter().enumerate().find_map(|(rank, Member { group, request })| {
-        base.home_being_cleared(gang.job, *group, request)?;
-        let scratch = scratch.get_or_insert_with(|| base.clone());
+        placer.home_being_cleared(gang.job, *group, request)?;
+        let scratch = scratch.get_or_insert_with(|| {
+            let mut scratch = placer.clone();
+            gang.replaced.iter().for_each(|alloc| scratch.stop(alloc));
+            scratch
+        });
         if scratch.place_at_home(gang.job, *group, &mut request.clone()).is_some() {
             return None;
         }

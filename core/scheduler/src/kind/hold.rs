@@ -62,19 +62,30 @@ pub(super) fn next_hold(
 /// Holds the room that instances wait for on the nodes with their disks, until an evaluation looks again. That wait can end without
 /// any room becoming free, as when the node fails.
 pub(super) fn hold_homes(scope: &Scope<'_>, nodes: Vec<HeldRoom>, followups: &mut Followups<'_>) {
-    let Scope { snapshot, job, now, .. } = *scope;
+    const CAUSE: &str = "room on the node with a sticky disk";
+
+    let Scope { snapshot, eval, job, now, .. } = *scope;
     if nodes.is_empty() {
         return;
     }
-    followups.wait_for(snapshot, now, "room on the node with a sticky disk");
-    let poll = followups.created.iter_mut().find(|eval| eval.trigger == EvalTrigger::RollingUpdate);
-    if let Some(poll) = poll.filter(|_| snapshot.config.queue().holds) {
-        poll.hold = Some(Arc::new(Hold {
-            since: now,
-            job_modify_index: job.job_modify_index,
-            latest_start: None,
-            nodes,
-        }));
+    let config = snapshot.config.queue();
+    let polls =
+        || snapshot.open_evals_of_job(&eval.job).filter(|poll| poll.trigger == EvalTrigger::RollingUpdate);
+    let is_current = |hold: &&Arc<Hold>| hold.job_modify_index == job.job_modify_index;
+    let since = polls().filter_map(|poll| poll.hold.as_ref().filter(is_current)).map(|hold| hold.since).min();
+    let hold = Hold {
+        since: since.unwrap_or(now),
+        job_modify_index: job.job_modify_index,
+        latest_start: None,
+        nodes,
+    };
+
+    let is_held = polls()
+        .any(|poll| poll.id != eval.id && poll.wait_until > now && poll.hold.as_deref() == Some(&hold));
+    if is_held || !config.holds || now >= hold.expires(config.hold_limit) {
+        followups.wait_for(snapshot, now, CAUSE);
+    } else {
+        followups.poll(now, CAUSE).hold = Some(Arc::new(hold));
     }
 }
 

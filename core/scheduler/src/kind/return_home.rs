@@ -3,12 +3,16 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use model::{Alloc, NodeId, StopReason, TaskGroup};
+use model::{Alloc, AllocId, NodeId, StopReason, TaskGroup};
 
 use super::writer::{Unplaced, Writer, request};
+use crate::gang::{GangFailure, GangPlacement, GangRequest, Member, place_gang, wait_for_homes};
 use crate::place::{Placer, has_fixed_disk};
 use crate::plan_builder::PlanBuilder;
 use crate::reconcile::{GroupOutcome, PendingPlacement, Stop};
+
+/// Most tries in which instances count on the room of allocations that are replaced with them.
+const MAX_TRIES: usize = 3;
 
 impl Writer<'_, '_> {
     /// Places the instances that fit where their data is, before others take that room. Returns those that neither do nor wait to.
@@ -31,11 +35,11 @@ impl Writer<'_, '_> {
             return unplaced;
         }
 
-        let mut waiting = Vec::new();
+        let mut waiting = BTreeSet::new();
         let mut attempt = |writer: &mut Self, place: &PendingPlacement| {
             let is_placed = writer.place_at_home(outcome, place);
             if !is_placed && writer.wait_for_home(outcome, place) {
-                waiting.push(place.index);
+                waiting.insert(place.index);
             }
             is_placed
         };
@@ -66,47 +70,91 @@ impl Writer<'_, '_> {
     }
 
     /// Makes all replacements such that instances return to their disks in the room of the other allocations that are replaced.
-    /// Returns what is left to place; `None`, with the plan as it was, if that helps nobody or one of those allocations has to stay.
+    /// Returns what is left to place; `None`, with the plan as it was, if that helps nobody.
     pub(super) fn replace_around_disks<'o>(
         &mut self,
         outcomes: &[GroupOutcome],
         unplaced: &[Unplaced<'o>],
     ) -> Option<Vec<Unplaced<'o>>> {
         let replaced =
-            || unplaced.iter().flat_map(|group| &group.updates).filter_map(|place| place.previous.as_ref());
-        let homes: BTreeSet<NodeId> = replaced()
-            .filter(|alloc| alloc.task_group().is_some_and(has_fixed_disk))
-            .map(|alloc| alloc.node)
-            .collect();
-        let leaving: Vec<_> = replaced().filter(|alloc| homes.contains(&alloc.node)).collect();
-        if self.yields || leaving.len() == homes.len() {
-            return None;
-        }
-
-        let before = (Placer::clone(self.placer), PlanBuilder::clone(self.builder), self.failures.clone());
-        let (mut rest, mut returned) = (unplaced.to_vec(), Vec::new());
-        leaving.iter().for_each(|alloc| self.placer.stop(alloc));
-        for (outcome, group) in outcomes.iter().zip(&mut rest) {
-            let at_home = group.updates.extract_if(.., |place| {
-                let has_disk = |alloc: &Arc<Alloc>| alloc.task_group().is_some_and(has_fixed_disk);
-                place.previous.as_ref().is_some_and(has_disk) && self.place_at_home(outcome, place)
-            });
-            returned.extend(at_home.filter_map(|place| place.previous));
-        }
-        for alloc in leaving {
-            if returned.iter().any(|other| other.id == alloc.id) {
-                self.builder.stop(&Stop::new(Arc::clone(alloc), StopReason::Updating));
+            || unplaced.iter().flat_map(|group| &group.updates).filter_map(|place| place.previous.as_deref());
+        let mut homes: BTreeSet<NodeId> =
+            replaced().filter(|alloc| has_disk(alloc)).map(|alloc| alloc.node).collect();
+        for _ in 0..MAX_TRIES {
+            let leaving: Vec<&Alloc> = replaced().filter(|alloc| homes.contains(&alloc.node)).collect();
+            if self.yields || leaving.len() == homes.len() {
+                break;
+            }
+            let before =
+                (Placer::clone(self.placer), PlanBuilder::clone(self.builder), self.failures.clone());
+            let mut rest = unplaced.to_vec();
+            if self.return_in_room_of(&leaving, outcomes, &mut rest) {
+                self.replace_jointly(outcomes, &rest);
+                // One that finds no replacement goes on, and keeps the room and quota that were given away.
+                let stopped: BTreeSet<AllocId> = self.builder.plan.stops.iter().map(|stop| stop.id).collect();
+                let staying = leaving.iter().filter(|alloc| !stopped.contains(&alloc.id));
+                let blocked: BTreeSet<NodeId> = staying.map(|alloc| alloc.node).collect();
+                if blocked.is_empty() {
+                    return Some(rest);
+                }
+                homes = &homes - &blocked;
             } else {
-                self.placer.unstop(alloc);
+                homes.clear();
+            }
+            (*self.placer, *self.builder, self.failures) = before;
+        }
+        None
+    }
+
+    /// Updates instances at home as if all of `leaving` had stopped, and takes them out of `unplaced`. Returns whether any fitted.
+    fn return_in_room_of(
+        &mut self,
+        leaving: &[&Alloc],
+        outcomes: &[GroupOutcome],
+        unplaced: &mut [Unplaced<'_>],
+    ) -> bool {
+        let mut waiting: BTreeSet<AllocId> = leaving.iter().map(|alloc| alloc.id).collect();
+        leaving.iter().for_each(|alloc| self.placer.stop(alloc));
+        for (outcome, group) in outcomes.iter().zip(unplaced) {
+            group.updates.retain(|place| {
+                let Some(previous) = place.previous.as_ref().filter(|alloc| has_disk(alloc)) else {
+                    return true;
+                };
+                let has_returned = waiting.contains(&previous.id) && self.place_at_home(outcome, place);
+                if has_returned {
+                    self.builder.stop(&Stop::new(Arc::clone(previous), StopReason::Updating));
+                    waiting.remove(&previous.id);
+                }
+                !has_returned
+            });
+        }
+        leaving
+            .iter()
+            .filter(|alloc| waiting.contains(&alloc.id))
+            .for_each(|alloc| self.placer.unstop(alloc));
+        waiting.len() < leaving.len()
+    }
+
+    /// Places a gang unless a member has to wait for the node with its disk; the room of all members is kept then.
+    pub(super) fn place_gang_or_wait(
+        &mut self,
+        gang: &GangRequest<'_>,
+    ) -> Result<GangPlacement, GangFailure> {
+        if let Some(failure) = wait_for_homes(self.placer, gang) {
+            gang.members
+                .iter()
+                .for_each(|member| self.placer.keep_home(gang.job, member.group, &member.request));
+            return Err(failure);
+        }
+        let (placed, failure) = place_gang(self.placer, gang);
+        // Those beyond the required number join later.
+        for Member { group, request } in gang.members.iter().skip(placed.len()).filter(|_| !placed.is_empty())
+        {
+            if self.placer.wait_for_home(gang.job, *group, request).is_some() {
+                self.placer.keep_home(gang.job, *group, request);
             }
         }
-
-        self.replace_jointly(outcomes, &rest);
-        if !returned.is_empty() && returned.iter().all(|alloc| self.placer.fits_on(alloc.node)) {
-            return Some(rest);
-        }
-        (*self.placer, *self.builder, self.failures) = before;
-        None
+        Ok((placed, failure))
     }
 
     fn place_at_home(&mut self, outcome: &GroupOutcome, place: &PendingPlacement) -> bool {
@@ -116,4 +164,8 @@ impl Writer<'_, '_> {
         self.record(outcome, place, placed);
         true
     }
+}
+
+fn has_disk(alloc: &Alloc) -> bool {
+    alloc.task_group().is_some_and(has_fixed_disk)
 }

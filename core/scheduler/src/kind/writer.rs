@@ -10,7 +10,7 @@ use model::{
 use state::{Snapshot, State};
 
 use super::give_way::{gang_gives_way, group_gives_way};
-use crate::gang::{GangRequest, Member, place_gang};
+use crate::gang::{GangRequest, Member};
 use crate::place::{Placed, Placer, Request};
 use crate::plan_builder::{Extras, PlanBuilder};
 use crate::reconcile::{GangStart, GroupOutcome, PendingPlacement, Stop, next_tracker};
@@ -258,16 +258,15 @@ impl Writer<'_, '_> {
     fn start_gang(&mut self, start: &GangStart) {
         let job = start.job();
         let gang = gang_request(self.snapshot, start);
-        let (placed, mut failure) = if self.yields {
-            (
-                Vec::new(),
-                Some((0, Box::new(self.placer.untried(job, gang.members[0].group, Obstacle::Queue)))),
-            )
+        let tried = if self.yields {
+            Err((0, Box::new(self.placer.untried(job, gang.members[0].group, Obstacle::Queue))))
         } else {
-            place_gang(self.placer, &gang)
+            self.place_gang_or_wait(&gang)
         };
+        let has_failed = tried.as_ref().is_ok_and(|(placed, _)| placed.is_empty());
+        let (placed, mut failure) = tried.unwrap_or_else(|wait| (Vec::new(), Some(wait)));
 
-        if placed.is_empty() && !self.yields && gang_gives_way(self.placer, &gang) {
+        if has_failed && gang_gives_way(self.placer, &gang) {
             for stop in &start.replaced {
                 self.builder.stop(stop);
                 self.placer.stop(&stop.alloc);
@@ -276,9 +275,10 @@ impl Writer<'_, '_> {
 
         let unplaced = &start.members[placed.len()..];
 
-        match start.fallback.as_ref().filter(|_| placed.is_empty() && !self.yields) {
+        match start.fallback.as_ref().filter(|_| has_failed) {
             Some(fallback) => {
-                let (placed, _) = place_gang(self.placer, &gang_request(self.snapshot, fallback));
+                let (placed, _) =
+                    self.place_gang_or_wait(&gang_request(self.snapshot, fallback)).unwrap_or_default();
                 // An evaluation that waits for a quota would sleep through the room that the old version needs.
                 if placed.is_empty()
                     && failure.as_ref().is_some_and(|(_, metric)| !metric.pass.quota_exhausted.is_empty())
@@ -288,11 +288,6 @@ impl Writer<'_, '_> {
                 self.record_gang(fallback, placed);
             }
             None => self.record_gang(start, placed),
-        }
-        for Member { group, request } in
-            gang.members.iter().rev().take(unplaced.len()).filter(|_| !self.yields)
-        {
-            self.placer.keep_home(job, *group, request);
         }
 
         // The group that did not fit has the counts of the nodes; the others only wait with it.

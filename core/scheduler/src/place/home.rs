@@ -2,15 +2,13 @@
 
 use std::sync::Arc;
 
-use model::{
-    Alloc, AllocId, AllocMetric, Assigned, DesiredStatus, GroupAsk, HeldRoom, Job, Name, NodeId, TaskGroup,
-};
+use model::{Alloc, AllocId, AllocMetric, DesiredStatus, GroupAsk, HeldRoom, Job, Name, TaskGroup};
 
 use super::change::{Change, ChangeKind};
 use super::placer::{Placed, Placer};
 use super::request::Request;
 use super::tally::Verdict;
-use crate::assign::has_room;
+use crate::assign::{Picked, has_room, pick};
 use crate::usage::{Claim, NodeUse};
 
 impl Placer<'_> {
@@ -38,16 +36,28 @@ impl Placer<'_> {
         request: &Request,
     ) -> Option<Box<AllocMetric>> {
         let row = self.home_being_cleared(job, group, request)?;
-        let is_full = matches!(self.pass(job, group, request.index).0.verdict(row), Verdict::Exhausted(_));
+        let (pass, cluster) = self.pass(job, group, request.index);
+        let is_full = match pass.verdict(row) {
+            Verdict::Open => false,
+            Verdict::Exhausted(_) => true,
+            // Like room, a volume is free again when its user ends.
+            Verdict::Filtered(_) => pass.awaits_volume(cluster, row),
+        };
         is_full.then(|| self.failure_on(job, group, request.index, row))
     }
 
-    /// Keeps the plan's other placements out of the room that an instance may be waiting for, and notes that room for a hold.
+    /// Keeps the plan's other placements out of the room that an instance needs at its disk, and notes that room for a hold.
     pub(crate) fn keep_home(&mut self, job: &Job, group: usize, request: &Request) {
-        let Some(row) = self.home_being_cleared(job, group, request) else { return };
-        let (group, node, assigned) = (&job.task_groups[group], self.cluster.id(row), Assigned::default());
-        let (ask, index) = (GroupAsk::of(group), request.index);
-        self.cluster.add(row, &Claim { id: AllocId::NONE, ask, group: None, assigned: &assigned, index });
+        let (group, index) = (&job.task_groups[group], request.index);
+        let Some(row) = self.home(group, request) else { return };
+        let (node, used) = (self.cluster.id(row), self.lasting_use(row, job, group, index));
+        let Ok(Picked { assigned, .. }) = pick(self.cluster.node(row), &used, group, AllocId::NONE) else {
+            return;
+        };
+        self.cluster.add(
+            row,
+            &Claim { id: AllocId::NONE, ask: GroupAsk::of(group), group: None, assigned: &assigned, index },
+        );
         let name = Name::from(group.name.as_str());
         self.log.push(Change { node, row: Some(row), group: name, kind: ChangeKind::Added, live: true });
 
@@ -70,27 +80,32 @@ impl Placer<'_> {
     /// A plan in flight counts as such a change, since it may stop as much as it places.
     pub(crate) fn home_being_cleared(&self, job: &Job, group: usize, request: &Request) -> Option<usize> {
         let group = &job.task_groups[group];
-        let home = request.preferred.filter(|_| has_fixed_disk(group))?;
-        let row = self.cluster.row(home)?;
-        let live = || self.snapshot().allocs_on_node(home).filter(|alloc| !alloc.client_terminal());
-        if !self.reserved.contains(&row) && !live().any(|alloc| is_stopping(alloc)) {
-            return None;
-        }
-
-        let is_outdated = |alloc: &Alloc| alloc.job_key() == job.key() && alloc.job.version < job.version;
-        let leaves = |alloc: &Alloc| {
-            is_stopping(alloc) || is_outdated(alloc) || is_instance(alloc, job, &group.name, request.index)
-        };
-        let mut used = NodeUse::default();
-        for alloc in live().filter(|alloc| !leaves(alloc)) {
-            used.add(&Claim::of(alloc));
-        }
-        has_room(self.cluster.node(row), &mut used, group).then_some(row)
+        let row = self.home(group, request)?;
+        let mut there = self.snapshot().allocs_on_node(self.cluster.id(row));
+        let changes =
+            self.reserved.contains(&row) || there.any(|alloc| !alloc.client_terminal() && is_stopping(alloc));
+        let fits =
+            || has_room(self.cluster.node(row), &mut self.lasting_use(row, job, group, request.index), group);
+        (changes && fits()).then_some(row)
     }
 
-    /// Whether everything fits that is on a node with this plan.
-    pub(crate) fn fits_on(&mut self, node: NodeId) -> bool {
-        self.cluster.row(node).is_none_or(|row| self.cluster.fits(row))
+    fn home(&self, group: &TaskGroup, request: &Request) -> Option<usize> {
+        self.cluster.row(request.preferred.filter(|_| has_fixed_disk(group))?)
+    }
+
+    /// Returns the use of a row without an instance, the earlier versions of its job, and all that is stopping.
+    fn lasting_use(&self, row: usize, job: &Job, group: &TaskGroup, index: u32) -> NodeUse {
+        let is_outdated = |alloc: &Alloc| alloc.job_key() == job.key() && alloc.job.version < job.version;
+        let leaves = |alloc: &Alloc| {
+            is_stopping(alloc) || is_outdated(alloc) || is_instance(alloc, job, &group.name, index)
+        };
+        let mut used = NodeUse::default();
+        for alloc in self.snapshot().allocs_on_node(self.cluster.id(row)) {
+            if !alloc.client_terminal() && !leaves(alloc) {
+                used.add(&Claim::of(alloc));
+            }
+        }
+        used
     }
 }
 

@@ -18,6 +18,10 @@ pub(crate) struct Followups<'a> {
     pub(crate) created: Vec<Eval>,
 }
 
+fn is_poll(eval: &Eval) -> bool {
+    eval.trigger == EvalTrigger::RollingUpdate
+}
+
 impl<'a> Followups<'a> {
     /// None yet. `salt` tells the tries of one evaluation apart.
     pub(crate) const fn new(eval: &'a Eval, salt: u128) -> Self {
@@ -48,19 +52,22 @@ impl<'a> Followups<'a> {
 
     /// Has the job looked at again soon, because it waits for something whose end causes no evaluation.
     pub(crate) fn wait_for(&mut self, state: &State, now: Timestamp, cause: &str) {
-        let is_poll = |eval: &Eval| eval.trigger == EvalTrigger::RollingUpdate;
         let is_ahead = |eval: &Eval| {
             eval.id != self.eval.id && eval.status == EvalStatus::Pending && eval.wait_until > now
         };
-        if self.created.iter().any(is_poll)
-            || state.open_evals_of_job(&self.eval.job).any(|eval| is_poll(eval) && is_ahead(eval))
-        {
-            return;
+        if !state.open_evals_of_job(&self.eval.job).any(|eval| is_poll(eval) && is_ahead(eval)) {
+            self.poll(now, cause);
         }
+    }
 
+    /// Returns this evaluation's next look at the job, even if another one is pending.
+    pub(crate) fn poll(&mut self, now: Timestamp, cause: &str) -> &mut Eval {
+        if let Some(at) = self.created.iter().position(is_poll) {
+            return &mut self.created[at];
+        }
         let last = if is_poll(self.eval) { self.eval.delay() } else { Nanos::ZERO };
         let pause = Nanos(last.0 + FIRST_PAUSE.0).clamp(FIRST_PAUSE, LONGEST_PAUSE);
-        self.create(EvalTrigger::RollingUpdate, &format!("created to wait for {cause}"), now + pause);
+        self.create(EvalTrigger::RollingUpdate, &format!("created to wait for {cause}"), now + pause)
     }
 
     /// The evaluation for each time, in the order of the times given; times must be sorted.

@@ -124,11 +124,14 @@ fn an_instance_grows_into_the_room_of_a_group_that_is_replaced_with_it() {
     assert_eq!(placed([600, 300], ""), [a, a]);
     assert_eq!(placed([600, 600], "node b mem=1000"), [a, b]);
     assert_eq!(placed([600, 600], ""), [a], "the old `web` has nowhere to go, so only it is replaced");
+
+    let over_quota = run(&resized([300, 600], [600, 600], "node b\nquota {\"MemoryMB\": 900}"), None);
+    assert_eq!(over_quota.plan.placements.iter().map(|run| &*run.group).collect::<Vec<_>>(), ["web"]);
 }
 
 #[test]
 fn the_awaited_room_is_kept_from_the_job_and_held_against_others() {
-    let holds = json!({ "QueueConfig": { "HoldsEnabled": true } });
+    let holds = json!({ "QueueConfig": { "HoldsEnabled": true, "HoldLimit": 60_000_000_000_i64 } });
     let more = format!("config {holds}\nnode b mem=4000\njob big service mem=450\n{STOPPING}");
     let outcome = run(&resized([200, 0], [700, 340], &more), None);
     assert_eq!(nodes(&outcome), [node_id("b")]);
