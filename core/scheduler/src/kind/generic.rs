@@ -95,11 +95,8 @@ fn plan(
     builder.plan.deployment = created;
     builder.plan.deployment_updates = deployments.updates;
 
-    let cluster = if outcomes.iter().any(GroupOutcome::places) {
-        Cluster::new(snapshot, &job)
-    } else {
-        Cluster::without_nodes(snapshot, &job)
-    };
+    let places = outcomes.iter().any(GroupOutcome::places);
+    let cluster = if places { Cluster::new(snapshot, &job) } else { Cluster::without_nodes(snapshot, &job) };
     let mut placer = Placer::new(snapshot, cluster, &job, eval, options.seed);
     placer.know_ruled_out(ruled_out);
     if let Some(plans) = options.in_flight {
