@@ -168,3 +168,9 @@ fn recovered_instances_wait_for_new_ones_but_not_for_each_other() {
 fn a_failed_instance_beyond_a_lower_count_does_not_displace_a_lower_one() {
     assert_eq!(run(18_071, Clocks::Right, false).violation, None);
 }
+
+/// A promotion overtakes the plan that stops the canary, and it is preempted while it stops.
+#[test]
+fn a_preempted_double_does_not_take_over_the_disk_of_its_instance() {
+    assert_eq!(run(1_280_025, Clocks::Right, false).violation, None);
+}

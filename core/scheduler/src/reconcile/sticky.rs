@@ -109,11 +109,18 @@ fn confirm_keepers(scope: &Scope<'_>, outcome: &mut GroupOutcome, holders: &BTre
         return;
     }
 
+    let of_group =
+        || scope.snapshot.allocs_of_job(&scope.eval.job).filter(|alloc| alloc.group == outcome.group);
+    let goes_on =
+        |alloc: &&Arc<Alloc>| !alloc.is_terminal() && !alloc.is_canary() && !leaving_ids.contains(&alloc.id);
+    let served: BTreeSet<u32> = of_group().filter(goes_on).map(|alloc| alloc.index).collect();
     let decided: BTreeSet<AllocId> =
         outcome.notes.iter().map(|note| note.alloc.id).chain(leaving_ids).collect();
     let keeps = |alloc: &&Arc<Alloc>| {
         let has_disk = if alloc.is_terminal() {
-            holders.get(&alloc.index).is_some_and(|holder| holder.id == alloc.id)
+            // A double that is preempted while it stops looks interrupted, although the instance runs on.
+            !served.contains(&alloc.index)
+                && holders.get(&alloc.index).is_some_and(|holder| holder.id == alloc.id)
         } else {
             !alloc.is_canary()
         };
@@ -122,8 +129,8 @@ fn confirm_keepers(scope: &Scope<'_>, outcome: &mut GroupOutcome, holders: &BTre
         // A return is recorded by the rules for `disconnect`.
         has_disk && is_older && was_unknown(alloc).is_none() && !decided.contains(&alloc.id)
     };
-    let of_group = scope.snapshot.allocs_of_job(&scope.eval.job).filter(|alloc| alloc.group == outcome.group);
-    outcome.notes.extend(of_group.filter(keeps).map(|alloc| Note {
+    let keepers: Vec<_> = of_group().filter(keeps).collect();
+    outcome.notes.extend(keepers.into_iter().map(|alloc| Note {
         alloc: Arc::clone(alloc),
         client: None,
         state: Some(AllocState { status: alloc.client, time: scope.now }),
