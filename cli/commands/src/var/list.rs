@@ -54,8 +54,11 @@ impl ListArgs {
         let text = match form {
             Form::Json => canonical_json(&reply.raw),
             Form::Terse if client.config().namespace.as_deref() == Some("*") => {
-                let width = reply.value.iter().map(|one| one.namespace.len()).max().unwrap_or(0);
-                let lines = reply.value.iter().map(|one| format!("{:width$}  {}", one.namespace, one.path));
+                let width = reply.value.iter().map(|variable| variable.namespace.len()).max().unwrap_or(0);
+                let lines = reply
+                    .value
+                    .iter()
+                    .map(|variable| format!("{:width$}  {}", variable.namespace, variable.path));
                 lines.collect::<Vec<_>>().join("\n")
             }
             Form::Terse => reply.value.iter().map(|one| one.path.as_str()).collect::<Vec<_>>().join("\n"),
