@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use crate::Level;
 use crate::pattern::Patterns;
-use crate::rules::Rules;
+use crate::rules::{NamespaceRule, PathRule, Rules, intended_names};
 
 /// The capabilities listed under one pattern.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -25,6 +25,16 @@ impl Grants {
 
     fn allows_something(&self) -> bool {
         !self.denies() && !self.0.is_empty()
+    }
+}
+
+impl Patterns<Grants> {
+    /// Adds a rule. One with a malformed name grants nothing, but denies what it was meant to.
+    fn add(&mut self, name: &str, capabilities: &[&'static str]) {
+        self.entry(name).add(capabilities);
+        if capabilities.contains(&"deny") {
+            intended_names(name).for_each(|name| self.entry(name).add(&["deny"]));
+        }
     }
 }
 
@@ -87,9 +97,12 @@ impl Permit {
     #[must_use]
     pub fn of<'a>(policies: impl IntoIterator<Item = &'a Rules>) -> Permit {
         let mut permit = Permit::default();
+        let mut namespaces = Vec::new();
         for rules in policies {
             permit.add(rules);
+            namespaces.extend(&rules.namespaces);
         }
+        namespaces.into_iter().for_each(|rule| permit.deny_intended_variables(rule));
         permit
     }
 
@@ -101,18 +114,18 @@ impl Permit {
 
     fn add(&mut self, rules: &Rules) {
         for rule in &rules.namespaces {
-            self.namespaces.entry(&rule.name).add(&rule.capabilities);
-            for path in rule.variables.iter().flatten() {
-                let grants = self.variables.entry(&rule.name).entry(&path.path);
-                grants.add(&path.capabilities);
+            self.namespaces.add(&rule.name, &rule.capabilities);
+            for PathRule { path, capabilities } in rule.variables.iter().flatten() {
+                let paths = self.variables.entry(&rule.name);
+                paths.add(path, capabilities);
                 // Policies written for Nomad rely on this.
-                if path.capabilities.contains(&"read") {
-                    grants.add(&["list"]);
+                if capabilities.contains(&"read") {
+                    paths.add(path, &["list"]);
                 }
             }
         }
         for rule in &rules.node_pools {
-            self.node_pools.entry(&rule.name).add(&rule.capabilities);
+            self.node_pools.add(&rule.name, &rule.capabilities);
         }
         for rule in &rules.host_volumes {
             self.host_volumes.entry(&rule.name).add(&rule.capabilities);
@@ -124,6 +137,18 @@ impl Permit {
         if let Some(rule) = &rules.operator {
             self.operator = self.operator.max(rule.level);
             self.operator_rights.add(&rule.capabilities);
+        }
+    }
+
+    /// Applies the denied paths of a rule with a malformed name to the namespaces that it was meant for, once all grants are known.
+    fn deny_intended_variables(&mut self, rule: &NamespaceRule) {
+        for denial in rule.variables.iter().flatten().filter(|path| path.capabilities.contains(&"deny")) {
+            for namespace in intended_names(&rule.name) {
+                // A new pattern hides the wider one, so it starts with that one's paths.
+                let mut paths = self.variables.closest(namespace).cloned().unwrap_or_default();
+                paths.add(&denial.path, &["deny"]);
+                *self.variables.entry(namespace) = paths;
+            }
         }
     }
 

@@ -24,7 +24,7 @@ pub struct Rules {
 }
 
 impl Rules {
-    /// Describes the rules that can match nothing, so that a `deny` there would protect nothing. Stored policies may have such rules.
+    /// Describes the rules whose names, as they are written, can match nothing. Stored policies may have such rules.
     pub fn misnamed(&self) -> impl Iterator<Item = String> {
         let namespaces = self.namespaces.iter().map(|rule| ("namespace", &rule.name));
         let pools = self.node_pools.iter().map(|rule| ("node pool", &rule.name));
@@ -35,12 +35,17 @@ impl Rules {
         });
 
         let paths = self.namespaces.iter().flat_map(|rule| rule.variables.iter().flatten());
-        let paths =
-            paths.map(|rule| &rule.path).filter(|path| path.starts_with('/') || path.contains([',', ' ']));
+        let paths = paths.map(|rule| &rule.path).filter(|path| intended_names(path).next().is_some());
         names.chain(paths.map(|path| {
             format!("invalid variable path {path:?}: a rule has one path or pattern, without a leading '/'")
         }))
     }
+}
+
+/// Returns the names that a rule was meant for if it lists several, or has a leading `/`. A well-formed name yields none.
+pub(crate) fn intended_names(written: &str) -> impl Iterator<Item = &str> {
+    let parts = written.split(|letter: char| letter == ',' || letter.is_whitespace());
+    parts.map(|part| part.trim_start_matches('/')).filter(move |name| *name != written)
 }
 
 /// A policy's rule for the namespaces that match a name.

@@ -81,6 +81,43 @@ fn variables_have_paths_of_their_own() {
 }
 
 #[test]
+fn a_malformed_name_denies_what_it_was_meant_to_and_grants_nothing() {
+    let permit = permit(&[r#"
+        namespace "*" {
+          policy = "read"
+          variables {
+            path "app/*" { capabilities = ["read"] }
+            path "/app/secret/*" { capabilities = ["deny"] }
+            path "app/secret/public" { capabilities = ["read"] }
+            path "app/db, /app/keys" { capabilities = ["deny"] }
+            path "/other" { capabilities = ["read"] }
+          }
+        }
+        namespace "prod,bank-*" { policy = "deny" }
+        namespace "qa,ci" {
+          policy = "write"
+          variables {
+            path "app/token" { capabilities = ["deny"] }
+            path "app/secret/p*" { capabilities = ["deny"] }
+            path "other" { capabilities = ["read"] }
+          }
+        }
+        node_pool "*" { policy = "read" }
+        node_pool "gpu edge" { policy = "deny" }
+    "#]);
+    let reads = |namespace, path| permit.on_variable(namespace, path, "read");
+
+    for path in ["app/secret/x", "app/db", "app/keys", "other"] {
+        assert!(!reads("dev", path) && !reads("qa", path), "{path}");
+    }
+    assert!(reads("dev", "app/secret/public") && reads("dev", "app/token"));
+    assert!(!reads("qa", "app/token") && reads("qa", "app/x") && reads("qa", "app/secret/public"));
+    assert_eq!(["prod", "bank-a", "qa"].map(|name| permit.sees_namespace(name)), [false, false, true]);
+    assert!(!permit.in_namespace("qa", "submit-job"));
+    assert_eq!(["gpu", "edge", "cpu"].map(|pool| permit.on_node_pool(pool, "read")), [false, false, true]);
+}
+
+#[test]
 fn reading_variables_implies_listing_them() {
     let permit = permit(&[r#"
         namespace "default" {
