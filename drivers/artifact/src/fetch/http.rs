@@ -5,12 +5,12 @@ use std::fs::File;
 use std::io::{self, Read};
 use std::path::Path;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
+use percent_encoding::{CONTROLS, percent_encode};
 use rustls::pki_types::CertificateDer;
-use ureq::config::{ConfigBuilder, RedirectAuthHeaders};
+use ureq::config::ConfigBuilder;
+use ureq::http::header::LOCATION;
 use ureq::http::{Response, StatusCode};
 use ureq::tls::{Certificate, RootCerts, TlsConfig};
 use ureq::typestate::{AgentScope, WithoutBody};
@@ -18,6 +18,7 @@ use ureq::{Agent, Body, RequestBuilder};
 
 use super::content_encoding::Decoding;
 use super::proxy::Route;
+use super::redirect::Hop;
 use crate::error::FetchError;
 use crate::progress::Meter;
 use crate::request::Request;
@@ -28,17 +29,20 @@ use crate::unpack::Counted;
 pub(super) const NOT_FOUND: &str = "bad response code: 404";
 /// Longest text that is read into memory, such as a list of checksums.
 const MAX_TEXT: u64 = 4 << 20;
+const MAX_REDIRECTS: usize = 10;
 
 /// Makes requests.
 pub(super) struct Http {
     agent: Agent,
+    /// For a request with all its redirects.
+    timeout: Duration,
     meter: Meter,
 }
 
 impl Http {
     pub(super) fn new(request: &Request, timeout: Duration, cas: &[CertificateDer<'_>]) -> Self {
-        let agent = settings(request.insecure, timeout, cas).build().new_agent();
-        Self { agent, meter: Meter::default() }
+        let agent = settings(request.insecure, cas).build().new_agent();
+        Self { agent, timeout, meter: Meter::default() }
     }
 
     /// Downloads to a file of at most `limit` bytes.
@@ -85,7 +89,7 @@ impl Http {
         headers: &BTreeMap<String, String>,
         decoding: Decoding,
     ) -> Result<Box<dyn Read>, FetchError> {
-        let response = call(|| self.request(address, headers))?;
+        let response = self.follow(Hop::first(address, headers))?;
         let status = response.status();
         if !delivers_content(status) {
             return Err(FetchError::Unavailable(format!("bad response code: {}", status.as_u16())));
@@ -101,22 +105,27 @@ impl Http {
             .map_err(|error| FetchError::Unavailable(format!("the download broke off: {error}")))
     }
 
-    fn request(&self, address: &Address, headers: &BTreeMap<String, String>) -> RequestBuilder<WithoutBody> {
-        let mut request = self.agent.get(address.without_user().to_string());
-        // Only this host hears the password: a redirect to another one goes without.
-        if let Some(mut user) = address.user()
-            && !headers.keys().any(|name| name.eq_ignore_ascii_case("authorization"))
-        {
-            if !user.contains(&b':') {
-                user.push(b':');
-            }
-            request = request.header("authorization", format!("Basic {}", STANDARD.encode(user)));
+    /// Follows redirects here and not in the library, so that each has its own proxy and credentials.
+    fn follow(&self, mut hop: Hop) -> Result<Response<Body>, FetchError> {
+        let start = Instant::now();
+        for _ in 0..=MAX_REDIRECTS {
+            let response = call(|| self.request(&hop, self.timeout.saturating_sub(start.elapsed())))?;
+            let Some(location) = redirect_location(&response) else { return Ok(response) };
+            hop = hop.follow(&location)?;
         }
-        for (name, value) in headers {
-            request = request.header(name, value.as_bytes());
-        }
-        request
+        Err(FetchError::Unavailable("too many redirects".to_owned()))
     }
+
+    fn request(&self, hop: &Hop, timeout: Duration) -> RequestBuilder<WithoutBody> {
+        let request = self.agent.get(&hop.url).config().timeout_global(Some(timeout)).build();
+        hop.headers().fold(request, |request, (name, value)| request.header(name, value.as_bytes()))
+    }
+}
+
+fn redirect_location(response: &Response<Body>) -> Option<String> {
+    let is_redirect = response.status().is_redirection() && response.status() != StatusCode::NOT_MODIFIED;
+    let location = response.headers().get_all(LOCATION).iter().next_back()?;
+    (is_redirect && !location.is_empty()).then(|| percent_encode(location.as_bytes(), CONTROLS).to_string())
 }
 
 /// Sends a request, through a proxy if the environment says so.
@@ -127,7 +136,7 @@ fn call(request: impl Fn() -> RequestBuilder<WithoutBody>) -> Result<Response<Bo
         Some(route) => route.call(request),
         None => request().call(),
     };
-    outcome.map_err(|error| match (error, route.and_then(|route| route.proxy_of(&url))) {
+    outcome.map_err(|error| match (error, route.map(|route| route.address())) {
         (error @ (ureq::Error::Http(_) | ureq::Error::BadUri(_)), _) => {
             FetchError::Unusable(error.to_string())
         }
@@ -136,7 +145,7 @@ fn call(request: impl Fn() -> RequestBuilder<WithoutBody>) -> Result<Response<Bo
     })
 }
 
-fn settings(insecure: bool, timeout: Duration, cas: &[CertificateDer<'_>]) -> ConfigBuilder<AgentScope> {
+fn settings(insecure: bool, cas: &[CertificateDer<'_>]) -> ConfigBuilder<AgentScope> {
     let cas: Vec<_> = cas.iter().map(|der| Certificate::from_der(der).to_owned()).collect();
     let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
     let tls = TlsConfig::builder()
@@ -147,8 +156,7 @@ fn settings(insecure: bool, timeout: Duration, cas: &[CertificateDer<'_>]) -> Co
     Agent::config_builder()
         .http_status_as_error(false)
         .proxy(None)
-        .timeout_global(Some(timeout))
-        .redirect_auth_headers(RedirectAuthHeaders::SameHost)
+        .max_redirects(0)
         .user_agent("nomadctl")
         .tls_config(tls)
 }

@@ -12,6 +12,7 @@ mod git;
 mod http;
 mod local;
 mod proxy;
+mod redirect;
 mod s3;
 mod sign;
 mod subdir;

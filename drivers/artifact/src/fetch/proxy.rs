@@ -1,7 +1,5 @@
 //! Requests through the HTTP proxy that the environment names. Some proxies allow nothing but `CONNECT`, and most allow that only to
 //! port 443, so a request asks for a tunnel first, and then sends an `http://` URL to the proxy itself.
-//!
-//! Limits: the proxy is chosen by the first URL. The target of a redirect is exempt only by its name or its very address.
 
 use ureq::http::{Response, StatusCode, Uri};
 use ureq::typestate::WithoutBody;
@@ -20,7 +18,7 @@ pub(super) struct Route {
 }
 
 impl Route {
-    /// Returns the route for a URL; `None` without a proxy. The variable of another scheme serves if its own is not set.
+    /// Returns the route for a URL; `None` if it takes no proxy. The variable of another scheme serves if its own is not set.
     ///
     /// # Errors
     /// The variable names no HTTP proxy, and the server is not exempt.
@@ -40,24 +38,18 @@ impl Route {
         };
 
         let (no_proxy, host) = (either_case("NO_PROXY").unwrap_or_default(), url.host().unwrap_or_default());
-        let listed = || no_proxy.split(',').map(str::trim).filter(|entry| !entry.is_empty());
-        let is_exempt = listed().filter_map(prefix).any(|prefix| host.starts_with(prefix))
-            || connector::is_exempt(&no_proxy, &format!("{host}:{}", url.port_u16().unwrap_or(default_port)));
-
-        // An exempt server may still redirect to one that is not.
-        let exempt = listed().flat_map(|entry| match prefix(entry) {
-            Some(prefix) => vec![format!("{prefix}*")],
-            None => vec![entry.to_owned(), format!(".{entry}")],
-        });
-        match Self::new(value.trim(), &Vec::from_iter(exempt.chain(is_exempt.then(|| host.to_owned())))) {
-            None if !is_exempt => {
-                Err(FetchError::Unavailable(format!("{name} is not a valid http:// or https:// URL")))
-            }
-            route => Ok(route),
+        let mut prefixes = no_proxy.split(',').map(str::trim).filter_map(prefix);
+        if prefixes.any(|prefix| host.starts_with(prefix))
+            || connector::is_exempt(&no_proxy, &format!("{host}:{}", url.port_u16().unwrap_or(default_port)))
+        {
+            return Ok(None);
         }
+
+        let unusable = || FetchError::Unavailable(format!("{name} is not a valid http:// or https:// URL"));
+        Self::new(value.trim()).map(Some).ok_or_else(unusable)
     }
 
-    fn new(url: &str, exempt: &[String]) -> Option<Self> {
+    fn new(url: &str) -> Option<Self> {
         let is_http = |proxy: &Proxy| matches!(proxy.protocol(), ProxyProtocol::Http | ProxyProtocol::Https);
         let proxy = Proxy::new(url).ok().filter(is_http)?;
         let build = |tunnels| {
@@ -68,19 +60,14 @@ impl Route {
             if let Some(password) = proxy.password() {
                 builder = builder.password(password);
             }
-            exempt
-                .iter()
-                .fold(builder, |builder, entry| builder.no_proxy(entry))
-                .force_tunnel(tunnels)
-                .build()
-                .ok()
+            builder.force_tunnel(tunnels).build().ok()
         };
         Some(Self { tunnel: build(true)?, forward: build(false)? })
     }
 
-    /// Returns the proxy's address, unless this URL is exempt.
-    pub(super) fn proxy_of(&self, url: &Uri) -> Option<String> {
-        (!self.tunnel.is_no_proxy(url)).then(|| format!("{}:{}", self.tunnel.host(), self.tunnel.port()))
+    /// Returns the proxy's address.
+    pub(super) fn address(&self) -> String {
+        format!("{}:{}", self.tunnel.host(), self.tunnel.port())
     }
 
     /// Sends a request through a tunnel. If that is refused or broken off, it is sent once more without one.
@@ -155,22 +142,20 @@ mod tests {
     /// Returns the proxy for a URL, `direct`, or the error.
     fn way(url: &str, variables: &[(&str, &str)]) -> String {
         match choose(url, variables) {
-            Ok(route) => route
-                .and_then(|route| route.proxy_of(&url.parse().unwrap()))
-                .unwrap_or_else(|| "direct".to_owned()),
+            Ok(route) => route.map_or_else(|| "direct".to_owned(), |route| route.address()),
             Err(error) => error.to_string(),
         }
     }
 
-    fn call(url: &str, proxy: SocketAddr, no_proxy: &str) -> Result<Response<Body>, Error> {
+    fn call(url: &str, proxy: SocketAddr) -> Result<Response<Body>, Error> {
         let proxy = format!("http://ann:s%40cret@{proxy}");
-        let route = choose(url, &[("HTTP_PROXY", &proxy), ("NO_PROXY", no_proxy)]).unwrap().unwrap();
+        let route = choose(url, &[("HTTP_PROXY", &proxy)]).unwrap().unwrap();
         let agent = Agent::config_builder().http_status_as_error(false).proxy(None).build().new_agent();
         route.call(|| agent.get(url))
     }
 
-    fn fetch(url: &str, proxy: SocketAddr, no_proxy: &str) -> String {
-        call(url, proxy, no_proxy).unwrap().body_mut().read_to_string().unwrap()
+    fn fetch(url: &str, proxy: SocketAddr) -> String {
+        call(url, proxy).unwrap().body_mut().read_to_string().unwrap()
     }
 
     fn has_credentials(head: &[String]) -> bool {
@@ -180,7 +165,7 @@ mod tests {
     #[test]
     fn a_proxy_that_grants_a_tunnel_is_asked_for_nothing_else() {
         let (proxy, heads) = serve(&[&[GRANTED, FILE]]);
-        assert_eq!(fetch("http://files.test:81/a?b", proxy, ""), "hi");
+        assert_eq!(fetch("http://files.test:81/a?b", proxy), "hi");
 
         let heads = heads.join().unwrap();
         assert_eq!([&heads[0][0], &heads[1][0]], ["CONNECT files.test:81 HTTP/1.1", "GET /a?b HTTP/1.1"]);
@@ -193,7 +178,7 @@ mod tests {
             [&[&[REFUSED], &[FILE]], &[&[""], &[FILE]], &[&[GRANTED, ""], &[FILE]]];
         for connections in behaviours {
             let (proxy, heads) = serve(connections);
-            assert_eq!(fetch("http://files.test:81/a?b", proxy, ""), "hi");
+            assert_eq!(fetch("http://files.test:81/a?b", proxy), "hi");
 
             let last = heads.join().unwrap().pop().unwrap();
             assert_eq!(last[0], "GET http://files.test:81/a?b HTTP/1.1");
@@ -204,15 +189,8 @@ mod tests {
     #[test]
     fn a_refusal_does_not_hide_why_the_tunnel_failed() {
         let (proxy, _) = serve(&[&["HTTP/1.1 503 Service Unavailable\r\n\r\n"], &[REFUSED]]);
-        let error = call("http://files.test/a", proxy, "").unwrap_err().to_string();
+        let error = call("http://files.test/a", proxy).unwrap_err().to_string();
         assert!(error.contains("503") && error.ends_with("bad response code: 403"), "{error}");
-    }
-
-    #[test]
-    fn an_exempt_host_gets_no_tunnel() {
-        let (server, heads) = serve(&[&[FILE]]);
-        assert_eq!(fetch(&format!("http://{server}/a"), server, "other.test, 127.0.0.1"), "hi");
-        assert_eq!(heads.join().unwrap()[0][0], "GET /a HTTP/1.1");
     }
 
     #[test]
