@@ -5,7 +5,7 @@
 
 use model::{
     AllocId, Assigned, AssignedPort, AssignedTask, DEFAULT_NETWORK, Exclusive, GroupAsk, Name, NetworkAsk,
-    Node, NodeNetwork, PortAsk, Task, TaskGroup,
+    Node, PortAsk, Task, TaskGroup,
 };
 use smallvec::SmallVec;
 
@@ -88,9 +88,9 @@ pub(crate) fn pick_ports(
             };
             let is_free =
                 |ip: &Name| used.port_free(ip, value) && !host_keeps(node, ip, value) && !is_repeat(ip);
-            let wildcard_collides = &*host_network == DEFAULT_NETWORK && !ips.iter().copied().all(is_free);
-            let free = assignable(node, group, &ips, &host_network)
-                .find(|ip| shared || (is_free(ip) && !wildcard_collides));
+            let wildcard_collides =
+                &*host_network == DEFAULT_NETWORK && !node.addresses_in(DEFAULT_NETWORK).all(is_free);
+            let free = ips.into_iter().find(|ip| shared || (is_free(ip) && !wildcard_collides));
             let Some(ip) = free else {
                 return Err(Reason::PortTaken { label: ask.label.as_str().into(), port: value });
             };
@@ -100,8 +100,7 @@ pub(crate) fn pick_ports(
     for (task, network) in group.all_networks() {
         for ask in &network.dynamic_ports {
             let (ips, host_network) = addresses(node, group, ask)?;
-            let free = assignable(node, group, &ips, &host_network)
-                .find_map(|ip| Some((ip, free_port(node, used, ip, &ports, id)?)));
+            let free = ips.into_iter().find_map(|ip| Some((ip, free_port(node, used, ip, &ports, id)?)));
             let (ip, value) = free.ok_or(Reason::DynamicPorts)?;
             ports.push(assigned(task, ask, ip.clone(), host_network, value, false));
         }
@@ -117,10 +116,6 @@ pub(crate) fn has_ports_when_idle(node: &Node, group: &TaskGroup, free: usize) -
         return pick_ports(node, &NodeUse::default(), group, AllocId::NONE).is_ok();
     }
     asks().all(|ask| addresses(node, group, ask).is_ok())
-}
-
-fn is_address_of(network: &NodeNetwork, host_network: &str) -> bool {
-    *network.alias == *host_network && !network.ip.is_empty()
 }
 
 fn holds(ports: &[AssignedPort], ip: &str, port: u16) -> bool {
@@ -143,37 +138,22 @@ fn assigned(
     AssignedPort { label, value, to, host_ip, host_network, reserved }
 }
 
-/// The addresses of the host network that a port is taken from, if the group can have any of them.
+/// The addresses that a port may be taken from, in the order in which they are tried, and the name of their host network.
+///
+/// Lost ones come last, and only for a group with local data: its filters keep it off them unless an instance returns to its data.
 fn addresses<'a>(
     node: &'a Node,
     group: &TaskGroup,
     ask: &PortAsk,
 ) -> Result<(SmallVec<&'a Name, 2>, Name), Reason> {
     let name = host_network(node, ask).unwrap_or_default();
-    let networks = || node.resources.networks.iter().filter(|network| is_address_of(network, &name));
-    let ips: SmallVec<&Name, 2> = networks().map(|network| &network.ip).collect();
-    let is_usable = assignable(node, group, &ips, &name).next().is_some();
-    match networks().next() {
-        Some(first) if is_usable => Ok((ips, first.alias.clone())),
+    let mut ips: SmallVec<&Name, 2> = node.port_addresses(&name).collect();
+    ips.retain(|ip| !node.has_lost(ip) || group.has_local_data());
+    ips.sort_by_key(|ip| node.has_lost(ip));
+    match node.resources.networks.iter().find(|network| *network.alias == *name) {
+        Some(network) if !ips.is_empty() => Ok((ips, network.alias.clone())),
         Some(_) | None => Err(Reason::AddressMissing { network: name.to_string() }),
     }
-}
-
-/// The addresses of a host network on which ports are given out, in the order in which they are tried.
-///
-/// Ports of the default network are often bound to the wildcard address, so it gives out each only once. Other networks keep to
-/// one family: a task should not get an IPv6 address merely because its port was taken. A lost address goes only to a group with
-/// local data, which had better wait for it than start empty on another node.
-fn assignable<'a>(
-    node: &Node,
-    group: &TaskGroup,
-    ips: &[&'a Name],
-    host_network: &str,
-) -> impl Iterator<Item = &'a Name> {
-    let limit = if host_network == DEFAULT_NETWORK { 1 } else { ips.len() };
-    let is_ipv6 = |ip: &str| ip.contains(':');
-    let of_family = ips.iter().copied().take(limit).filter(move |ip| is_ipv6(ip) == is_ipv6(ips[0]));
-    of_family.filter(|ip| !node.has_lost(ip) || group.has_local_data())
 }
 
 /// The first free dynamic port from a place that follows from the allocation.
@@ -190,7 +170,7 @@ fn free_port(node: &Node, used: &NodeUse, ip: &Name, ports: &[AssignedPort], id:
 
 /// Counts the free dynamic ports on the addresses that a group's first dynamic port is taken from, excluding its static ones.
 pub(crate) fn free_ports(node: &Node, used: &NodeUse, group: &TaskGroup, network: &NetworkAsk) -> u64 {
-    let Some(Ok((ips, name))) = network.dynamic_ports.first().map(|ask| addresses(node, group, ask)) else {
+    let Some(Ok((ips, _))) = network.dynamic_ports.first().map(|ask| addresses(node, group, ask)) else {
         return 0;
     };
     let fixed = |port: u16| network.reserved_ports.iter().any(|ask| ask.value == i64::from(port));
@@ -200,5 +180,5 @@ pub(crate) fn free_ports(node: &Node, used: &NodeUse, group: &TaskGroup, network
             .filter(|&port| !fixed(port) && used.port_free(ip, port) && !host_keeps(node, ip, port))
             .count()
     };
-    assignable(node, group, &ips, &name).map(free_on).sum::<usize>() as u64
+    ips.into_iter().map(free_on).sum::<usize>() as u64
 }

@@ -52,9 +52,7 @@ fn can_replace(node: &Node, alloc: &Alloc, port: &AssignedPort) -> bool {
 /// Whether the port's host network gives out a real address in place of the lost one. The client decides how long to wait for an
 /// address that may only be late, and announces another after that.
 fn has_substitute(node: &Node, port: &AssignedPort) -> bool {
-    // The default network lists all addresses of its interface, and gives out only the first.
-    let limit = if port.is_on_default_network() { 1 } else { usize::MAX };
-    let given_out = || node.addresses_in(port.network()).take(limit);
+    let given_out = || node.port_addresses(port.network());
     let is_real = |ip: &str| ip.parse().is_ok_and(|ip: IpAddr| !ip.is_loopback()) && !node.has_lost(ip);
     given_out().all(|ip| *ip != port.host_ip) && given_out().any(|ip| is_real(ip))
 }

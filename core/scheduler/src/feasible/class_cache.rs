@@ -12,6 +12,7 @@ use state::State;
 use super::constraint::Check;
 use super::device::DeviceCheck;
 use super::driver::DriverCheck;
+use super::lost_address::LostAddressCheck;
 use super::network::NetworkCheck;
 use super::rows::Rows;
 use super::secret::SecretCheck;
@@ -28,6 +29,7 @@ pub(crate) struct GroupFilter {
     escaped: bool,
     pub(super) devices: DeviceCheck,
     pub(super) network: NetworkCheck,
+    lost_addresses: LostAddressCheck,
     pub(super) secrets: SecretCheck,
     pub(super) volumes: VolumeCheck,
     /// Classes that an earlier look of the same evaluation ruled out.
@@ -71,15 +73,17 @@ impl GroupFilter {
             drivers: DriverCheck::of(group),
             devices: DeviceCheck::of(group),
             network: NetworkCheck::of(group),
+            lost_addresses: LostAddressCheck::default(),
             secrets: SecretCheck::of(group),
             volumes: VolumeCheck::of(job, group),
             ruled_out: BTreeSet::new(),
         }
     }
 
-    /// The same filters for a new placement: with the volumes that the group holds on to, and its namespace's isolation.
+    /// The same filters for a new placement: with the volumes and data that the group holds on to, and its namespace's isolation.
     pub(crate) fn holding(mut self, state: &State, job: &Job, group: &TaskGroup) -> Self {
         self.volumes.hold(state, job, group);
+        self.lost_addresses = LostAddressCheck::of(state, job, group);
         if group.networks.iter().any(|network| network.mode == "bridge") && state.is_isolated(&job.namespace)
         {
             self.checks.push(Check::of_constraint(&is_set(format!("${{attr.{ISOLATION_ATTRIBUTE}}}"))));
@@ -115,12 +119,21 @@ impl GroupFilter {
 
     /// Whether the verdict depends on the number of the allocation.
     pub(crate) fn per_alloc(&self) -> bool {
-        self.volumes.per_alloc
+        self.volumes.per_alloc || self.lost_addresses.per_alloc()
+    }
+
+    /// Whether the verdict can depend on where the group has run.
+    pub(crate) const fn depends_on_past(&self) -> bool {
+        !self.lost_addresses.is_empty()
     }
 
     /// Whether nodes of one kind can get different verdicts.
     pub(crate) fn is_unique(&self) -> bool {
-        self.job_escaped || self.escaped || self.network.is_unique() || self.volumes.is_unique()
+        self.job_escaped
+            || self.escaped
+            || self.network.is_unique()
+            || self.lost_addresses.is_unique()
+            || self.volumes.is_unique()
     }
 
     /// Looks at every node; `index` is the number of the allocation to place.
@@ -177,11 +190,19 @@ impl GroupFilter {
         if !offered && let Some(reason) = self.network.reason(node) {
             return of_group(reason.into(), false);
         }
+        if let Some(reason) = self.lost_address(node, index) {
+            return Some(Filtered { name: reason.into(), by_class: false, lasts: false });
+        }
         if self.secrets.missing(node).is_some() {
             return of_group(Reason::SECRETS_PROVIDER_MISSING.into(), true);
         }
         let missing = self.volumes.missing(node, index).is_some();
         missing.then(|| Filtered { name: Reason::HOST_VOLUME_MISSING.into(), by_class: false, lasts: false })
+    }
+
+    /// Returns the reason why a lost address keeps an instance off a node. The claim on a volume outlasts the allocations.
+    pub(super) fn lost_address(&self, node: &Node, index: u32) -> Option<String> {
+        self.lost_addresses.reason(node, index).filter(|_| !self.volumes.is_home(node, index))
     }
 
     /// Words the reasons as metrics count them, and derives what is known of classes.

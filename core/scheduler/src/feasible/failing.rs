@@ -27,7 +27,8 @@ impl GroupFilter {
         if let Some(device) = self.devices.missing(node) {
             reasons.push((Reason::DeviceMissing, without(device)));
         }
-        reasons.extend(self.network.reason(node).map(|reason| (Reason::Network(reason), Lack::Plain)));
+        let network = self.network.reason(node).or_else(|| self.lost_address(node, index));
+        reasons.extend(network.map(|reason| (Reason::Network(reason), Lack::Plain)));
         if let Some(attribute) = self.secrets.missing(node) {
             reasons.push((Reason::SecretsProviderMissing, without(attribute)));
         }

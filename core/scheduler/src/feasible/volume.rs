@@ -76,6 +76,12 @@ impl VolumeCheck {
         self.requests.iter().any(|request| request.owners.is_some())
     }
 
+    /// Whether an instance has a sticky volume on a node.
+    pub(crate) fn is_home(&self, node: &Node, index: u32) -> bool {
+        let mut owners = self.requests.iter().filter_map(|request| request.owners.as_ref());
+        owners.any(|owners| owners.home(index) == Some(node.id))
+    }
+
     /// Says which claim keeps an instance off a node, if one does.
     pub(crate) fn claim_in_the_way(&self, node: &Node, index: u32) -> Option<String> {
         self.requests.iter().find_map(|Request { ask, owners }| {

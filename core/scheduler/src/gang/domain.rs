@@ -86,8 +86,8 @@ pub(crate) fn domains(placer: &mut Placer<'_>, gang: &GangRequest<'_>) -> Vec<Do
     let mut values: Vec<_> = survey(placer, gang, largest, &Target::parse(same)).into_iter().collect();
     values.sort_by_key(|(_, places)| (Reverse(places.homes), Reverse(places.free.min(all)), places.free));
 
-    // The survey has seen only the nodes with the volumes of the first member.
-    let required = if gang.job.task_groups[largest].has_volumes_by_instance() { 1 } else { required };
+    // The survey has seen only the nodes that the first member's data allows.
+    let required = if placer.per_alloc(gang.job, largest) { 1 } else { required };
 
     let domain = |value: String, places: Places| Domain {
         constraint: Some(Constraint {

@@ -212,7 +212,7 @@ impl Writer<'_, '_> {
 
     fn has_given_up(&self, job: &Job, group: usize) -> bool {
         self.failures.get(&(job.version, group)).is_some_and(|failures| {
-            *failures >= MAX_FAILURES || self.yields || !job.task_groups[group].has_volumes_by_instance()
+            *failures >= MAX_FAILURES || self.yields || !self.placer.per_alloc(job, group)
         })
     }
 

@@ -16,7 +16,9 @@ use super::tally::{Tally, Verdict};
 use crate::assign::has_ports_when_idle;
 use crate::candidate_set::{CandidateSet, index};
 use crate::cluster::Cluster;
-use crate::feasible::{DistinctProperty, Feasibility, GroupFilter, Target, names_networks_plainly};
+use crate::feasible::{
+    DistinctProperty, Feasibility, GroupFilter, LostAddressCheck, Target, names_networks_plainly,
+};
 use crate::rank::{NodeAffinity, Property, SpreadValues, spread_blocks};
 use crate::recent::Recent;
 
@@ -89,6 +91,7 @@ pub(super) fn asks_alike(left: (&Job, &TaskGroup), right: (&Job, &TaskGroup)) ->
         && groups.0.spreads == groups.1.spreads
         && groups.0.networks == groups.1.networks
         && groups.0.has_local_data() == groups.1.has_local_data()
+        && (!groups.0.has_local_data() || jobs.0.kind().is_system() == jobs.1.kind().is_system())
         && groups.0.volumes == groups.1.volumes
         && (groups.0.volumes.is_empty() || jobs.0.namespace == jobs.1.namespace)
         && (&jobs.0.gang, &groups.0.gang) == (&jobs.1.gang, &groups.1.gang)
@@ -125,7 +128,10 @@ impl GroupFeasibility {
         index: u32,
     ) -> Arc<Self> {
         let task_group = &job.task_groups[group];
-        if ruled_out.is_some() || task_group.has_volumes_by_instance() {
+        if ruled_out.is_some()
+            || task_group.has_volumes_by_instance()
+            || LostAddressCheck::of(cluster.snapshot(), job, task_group).per_alloc()
+        {
             return Arc::new(Self::new(cluster, job, group, ruled_out, index));
         }
         let devices_hash = hash_devices(task_group);

@@ -177,7 +177,10 @@ impl GroupPass {
     /// Whether other groups may take this pass over. It is worth that where they would have to count all allocations of the
     /// job anew.
     pub(crate) fn is_reusable(&self) -> bool {
-        self.counted.is_of_job() && self.ruled_out.is_none() && self.task_group().volumes.is_empty()
+        self.counted.is_of_job()
+            && self.ruled_out.is_none()
+            && self.task_group().volumes.is_empty()
+            && !self.feasible.filter.depends_on_past()
     }
 
     /// Whether a group of this version of the job asks what this one does.
@@ -216,6 +219,11 @@ impl GroupPass {
 
     pub(crate) const fn tally(&self) -> &Tally {
         &self.tally
+    }
+
+    /// Whether the verdicts depend on the number of the allocation.
+    pub(crate) fn per_alloc(&self) -> bool {
+        self.feasible.filter.per_alloc()
     }
 
     pub(crate) fn feasibility(&self) -> &Feasibility {
@@ -288,7 +296,7 @@ impl GroupPass {
             }
         }
         self.followed = log.all().len();
-        if self.feasible.filter.per_alloc() && self.index != index {
+        if self.per_alloc() && self.index != index {
             self.index = index;
             self.feasible =
                 GroupFeasibility::of(cluster, &self.job, self.group, self.ruled_out.as_ref(), index);

@@ -241,6 +241,11 @@ impl<'a> Placer<'a> {
         (&mut **pass, &mut self.cluster)
     }
 
+    /// Whether the verdicts on a group that has been tried depend on the number of the allocation.
+    pub(crate) fn per_alloc(&self, job: &Job, group: usize) -> bool {
+        self.passes.get(&(job.version, group)).is_some_and(|pass| pass.per_alloc())
+    }
+
     /// Frees the pass of a group that places nothing more: a job may have thousands.
     pub(crate) fn close(&mut self, job: &Job, group: usize) {
         let Some(pass) = self.passes.remove(&(job.version, group)) else { return };

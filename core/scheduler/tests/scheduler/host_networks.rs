@@ -54,7 +54,7 @@ fn a_lost_address_gives_out_no_port() {
 }
 
 #[test]
-fn only_local_data_brings_a_port_to_a_lost_address() {
+fn new_groups_avoid_a_lost_address() {
     let placed_on = |nodes: &str, group: Value| {
         let job = json!({ "Group": group });
         let decided = decisions(&format!("{nodes}\njob web service count=4 {job}\neval web job-register"));
@@ -68,7 +68,8 @@ fn only_local_data_brings_a_port_to_a_lost_address() {
     assert_eq!(placed_on("node a\nnode b lost=10.0.0.1", json!({ "Networks": networks })), [4, 0]);
 
     let sticky = json!({ "Networks": networks, "EphemeralDisk": { "Sticky": true } });
-    assert_eq!(placed_on("node a lost=10.0.0.1", sticky), [4, 0]);
+    assert_eq!(placed_on("node a lost=10.0.0.1\nnode b", sticky.clone()), [0, 4]);
+    assert_eq!(placed_on("node a lost=10.0.0.1", sticky), [0, 0]);
     assert_eq!(
         placed_on("node a lost=10.0.0.1", json!({})),
         [4, 0],
@@ -76,24 +77,68 @@ fn only_local_data_brings_a_port_to_a_lost_address() {
     );
 }
 
+/// Returns the nodes of all placements, in their order.
+fn nodes(decided: &str) -> Vec<&str> {
+    decided.lines().filter_map(|line| line.strip_prefix("place ")?.split_once(" on ")?.1.get(..1)).collect()
+}
+
+fn prefers_a() -> Value {
+    json!([{ "LTarget": "${node.class}", "Operand": "=", "RTarget": "a", "Weight": 100 }])
+}
+
+#[test]
+fn only_the_instance_whose_data_is_there_takes_a_lost_address() {
+    let group =
+        json!({ "EphemeralDisk": { "Sticky": true }, "Networks": [{ "DynamicPorts": [{ "Label": "p" }] }] });
+    let version =
+        |name| json!({ "Affinities": prefers_a(), "Group": group, "Task": { "Env": { "V": name } } });
+    let (old, new) = (version("1"), version("2"));
+
+    // The second was kept at its client's return, in place of a replacement that is gone.
+    for alloc in ["alloc db 0 a running", "alloc db 0 a running next=gone"] {
+        let decided = decisions(&format!(
+            "node a class=a lost=10.0.0.1\nnode b\njob db service {old}\n{alloc}
+             version db count=3 {new}\neval db job-register"
+        ));
+        assert_eq!(nodes(&decided), ["a", "b", "b"], "{decided}");
+    }
+}
+
+#[test]
+fn a_group_with_local_data_prefers_the_addresses_that_are_left() {
+    let network = json!([{ "DynamicPorts": [{ "Label": "p", "HostNetwork": "m" }] }]);
+    let job = json!({ "Group": { "EphemeralDisk": { "Sticky": true }, "Networks": network } });
+    let decided = decisions(&format!(
+        "node a net.m=10.9.1.1,10.9.1.2 lost=10.9.1.1\njob db service {job}\neval db job-register"
+    ));
+    assert!(decided.contains("10.9.1.2:") && !decided.contains("10.9.1.1:"), "{decided}");
+}
+
 #[test]
 fn a_group_does_not_take_over_the_right_to_a_lost_address_from_one_like_it() {
-    let group = |name: &str, sticky: bool| {
+    let group = |name: &str, sticky: bool, version: &str| {
         json!({
             "Name": name,
             "Count": 1,
             "EphemeralDisk": { "Sticky": sticky },
             "Networks": [{ "DynamicPorts": [{ "Label": "p" }] }],
-            "Tasks": [{ "Name": "t", "Driver": "exec" }],
+            "Tasks": [{ "Name": "t", "Driver": "exec", "Env": { "V": version } }],
         })
     };
-    let prefers_a = json!({ "LTarget": "${node.class}", "Operand": "=", "RTarget": "a", "Weight": 100 });
-    let job = json!({ "Affinities": [prefers_a], "TaskGroups": [group("db", true), group("web", false)] });
+    let job = |groups: &[Value]| json!({ "Affinities": prefers_a(), "TaskGroups": groups });
+    let old = job(&[group("g", true, "1")]);
+    let new = job(&[
+        group("cache", true, "2"),
+        group("g", true, "2"),
+        group("log", true, "2"),
+        group("web", false, "2"),
+    ]);
     let decided = decisions(&format!(
-        "node a class=a lost=10.0.0.1\nnode b\njob app service {job}\neval app job-register"
+        "node a class=a lost=10.0.0.1\nnode b\njob app service {old}\nalloc app 0 a running
+         version app {new}\neval app job-register"
     ));
 
-    let nodes =
-        decided.lines().filter_map(|line| line.strip_prefix("place ")?.split_once(" on ")?.1.get(..1));
-    assert_eq!(nodes.collect::<Vec<_>>(), ["a", "b"], "{decided}");
+    let mut placed = nodes(&decided);
+    placed.sort_unstable();
+    assert_eq!(placed, ["a", "b", "b", "b"], "{decided}");
 }

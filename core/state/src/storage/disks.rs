@@ -58,8 +58,14 @@ fn has_outlived_canaries(alloc: &Alloc, allocs: &[&Arc<Alloc>]) -> bool {
 
 /// The part of [`unclaimed_disks`] that needs no look at other allocations.
 pub(super) fn may_be_unclaimed(alloc: &Alloc) -> bool {
+    may_stand_for_instance(alloc) && was_interrupted(alloc)
+}
+
+/// Whether an allocation can be the one whose data its instance goes on with.
+#[must_use]
+pub fn may_stand_for_instance(alloc: &Alloc) -> bool {
     // One that was kept at its client's return still names the replacement that it had meanwhile.
-    (alloc.next.is_none() || reconnected_at(alloc).is_some()) && was_interrupted(alloc)
+    alloc.next.is_none() || !alloc.is_terminal() || reconnected_at(alloc).is_some()
 }
 
 /// Orders the allocations of an instance by when each last became the one that stands for it.
