@@ -163,6 +163,12 @@ impl Eval {
             .or(self.failed.first_key_value())
     }
 
+    /// Whether it looks at its job again, because that waits for something whose end causes no evaluation.
+    #[must_use]
+    pub fn is_poll(&self) -> bool {
+        self.trigger == EvalTrigger::RollingUpdate
+    }
+
     /// A pending evaluation with nothing but its cause.
     #[must_use]
     pub fn new(id: EvalId, job: JobKey, kind: JobKind, priority: u8, trigger: EvalTrigger) -> Self {

@@ -7,7 +7,7 @@ use model::{
     AllocId, ClientStatus, DateTrust, DeploymentId, Eval, EvalStatus, GcOptions, JobKind, Name, NodeId,
     NodeStatus, Timestamp,
 };
-use state::{Command, Snapshot, Table};
+use state::{Command, Snapshot};
 
 use super::clock::Rewind;
 use super::ended_services::services_with_complete_allocs;
@@ -176,12 +176,6 @@ impl Leader {
         self.check_date(now, actions);
         self.pause_or_resume_broker();
         self.restart_stored_graces(now, actions);
-        // What made room before this term is not known: wake what was planned on an older state than that.
-        let room_index = if snapshot.config.queue().holds {
-            snapshot.index
-        } else {
-            snapshot.indexes.newest(&[Table::Nodes, Table::Allocs, Table::Config])
-        };
         let limits =
             snapshot.evals().filter(|eval| eval.status == EvalStatus::Blocked && !eval.quota.is_empty());
         let opened = Opened {
@@ -191,7 +185,8 @@ impl Leader {
             reshaped: true,
             ..Opened::default()
         };
-        self.queue.advance(&snapshot, now, room_index, opened);
+        // What made room before this term is not known, so everything that was planned on an older state wakes.
+        self.queue.advance(&snapshot, now, snapshot.index, opened);
         for eval in snapshot.evals() {
             match eval.status {
                 EvalStatus::Pending => self.enqueue(now, Arc::clone(eval)),

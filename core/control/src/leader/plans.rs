@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use model::{AllocId, ClientStatus, EvalId, EvalStatus, Outcome, Plan, Timestamp};
 use state::availability::Condition;
-use state::{Entry, Snapshot};
+use state::{Entry, Snapshot, State};
 
 use super::Leader;
 use super::proposals::Purpose;
@@ -24,8 +24,8 @@ use crate::server::{Action, Proposal, ProposalOutcome};
 use crate::token::Token;
 use crate::turn::Turn;
 
-/// The feature level from which on servers store the holds on quotas, and their schedulers respect them.
-const QUOTA_HOLDS: u8 = 3;
+/// The feature level from which on servers respect the holds on quotas, and those for sticky disks while holds are off.
+const FURTHER_HOLDS: u8 = 3;
 
 /// The order of the queue and the broker.
 struct OrderGate<'a> {
@@ -106,6 +106,19 @@ fn takes_last_room(plan: &Plan) -> bool {
     first.is_some_and(|placement| placement.runners_up.len() < scheduler::RUNNERS_UP)
 }
 
+/// Leaves out of an outcome the holds that need [`FURTHER_HOLDS`].
+fn remove_further_holds(state: &State, now: Timestamp, outcome: &mut Outcome) {
+    outcome.eval.quota_hold = None;
+    outcome.created.iter_mut().for_each(|eval| eval.quota_hold = None);
+    if !state.config.queue().holds {
+        // Without its hold a poll adds nothing to one that is pending.
+        let is_polled = state
+            .open_evals_of_job(&outcome.eval.job)
+            .any(|eval| eval.is_poll() && eval.id != outcome.eval.id && eval.wait_until > now);
+        outcome.created.retain_mut(|eval| !(eval.hold.take().is_some() && eval.is_poll() && is_polled));
+    }
+}
+
 impl Leader {
     pub(super) fn submit(
         &mut self,
@@ -115,9 +128,8 @@ impl Leader {
         mut outcome: Box<Outcome>,
         actions: &mut Vec<Action>,
     ) {
-        if self.usable_level() < QUOTA_HOLDS {
-            outcome.eval.quota_hold = None;
-            outcome.created.iter_mut().for_each(|eval| eval.quota_hold = None);
+        if self.usable_level() < FURTHER_HOLDS {
+            remove_further_holds(&self.snapshot, now, &mut outcome);
         }
 
         let eval = outcome.eval.id;

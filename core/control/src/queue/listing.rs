@@ -5,8 +5,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::{
-    Eval, EvalStatus, EvalTrigger, Hold, Job, JobKind, LimitKind, NodeId, Obstacle, Precedence, QuotaHold,
-    QuotaUse, Timestamp, WaitReason,
+    Eval, EvalStatus, Hold, Job, JobKind, LimitKind, NodeId, Obstacle, Precedence, QuotaHold, QuotaUse,
+    Timestamp, WaitReason,
 };
 use scheduler::{DependencyChecker, UnmetDependency};
 use state::State;
@@ -147,9 +147,8 @@ pub fn queues(state: &State, now: Timestamp) -> BTreeMap<Awaited<'_>, Vec<Waitin
     });
 
     // A job that waits for the node with its disk has a blocked evaluation too.
-    let is_restart = |eval: &Eval| eval.trigger != EvalTrigger::RollingUpdate;
     let restarting =
-        state.holds().filter(|held| !held.is_queued && is_restart(held.eval)).map(|held| Waiting {
+        state.holds().filter(|held| !held.is_queued && !held.eval.is_poll()).map(|held| Waiting {
             job: held.job,
             eval: held.eval,
             precedence: held.precedence,

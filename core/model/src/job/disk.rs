@@ -146,6 +146,12 @@ impl crate::TaskGroup {
         self.ephemeral_disk.as_ref().filter(|disk| disk.is_sticky())
     }
 
+    /// Whether it has a sticky disk that it would lose on another node.
+    #[must_use]
+    pub fn has_fixed_disk(&self) -> bool {
+        self.sticky_disk().is_some_and(|disk| !disk.migrate)
+    }
+
     /// The host volumes to which its instances return.
     pub fn sticky_volumes(&self) -> impl Iterator<Item = &crate::VolumeRequest> {
         self.volumes.values().filter(|volume| volume.sticky && volume.volume_type != VolumeType::Csi)
@@ -163,7 +169,7 @@ impl crate::TaskGroup {
         let is_local = |volume: &crate::VolumeRequest| {
             volume.volume_type != VolumeType::Csi && (!volume.read_only || volume.sticky)
         };
-        self.sticky_disk().is_some_and(|disk| !disk.migrate) || self.volumes.values().any(is_local)
+        self.has_fixed_disk() || self.volumes.values().any(is_local)
     }
 
     /// Whether each instance has data of its own, so that one cannot stand in for another.

@@ -7,13 +7,14 @@ use model::{
     WaitReason,
 };
 use state::Snapshot;
+use state::storage::may_stand_for_instance;
 
 use super::change::{Change, Resource};
 use super::needed::needed;
 use super::trial::Trial;
 use crate::cluster::Cluster;
 use crate::dependency::{DependencyChecker, UnmetDependency};
-use crate::place::{Distance, GroupPass, NodeVerdict, Request, describe_shortage};
+use crate::place::{Distance, GroupPass, NodeVerdict, Placer, Request, describe_shortage};
 use crate::reason::Reason;
 use crate::usage::Amounts;
 
@@ -115,6 +116,8 @@ pub struct GroupExplained {
     pub changes: Vec<Change>,
     /// The dependencies that hold it back, whatever the nodes have.
     pub dependencies: Vec<UnmetDependency>,
+    /// The node on which an instance waits for room, because its sticky disk is there.
+    pub awaited_home: Option<NodeId>,
 }
 
 /// Explains where one more allocation of a group would go and, if it finds no node, what would have to change.
@@ -148,8 +151,10 @@ pub fn explain_group(snapshot: &Snapshot, question: &Question<'_>) -> Option<Gro
         None => DependencyChecker::new(snapshot).unmet_of_group(&job.key(), question.group),
     };
     let of_gang = gang_failure(snapshot, question);
+    let awaited_home = awaited_home(&mut placer, question, group);
+    let waits = !dependencies.is_empty() || awaited_home.is_some();
     let (best, evicted) = match placer.place(job, group, &mut request) {
-        Ok(_) if !dependencies.is_empty() || of_gang.is_some() => (None, Vec::new()),
+        Ok(_) if waits || of_gang.is_some() => (None, Vec::new()),
         Ok(placed) => (Some(placed.node), placed.evicted),
         Err(failed) => {
             metrics = PassMetrics::clone(&failed.pass);
@@ -161,14 +166,44 @@ pub fn explain_group(snapshot: &Snapshot, question: &Question<'_>) -> Option<Gro
         (metrics.obstacle, metrics.limit) = (gang.obstacle, gang.limit);
         metrics.quota_exhausted.clone_from(&gang.quota_exhausted);
     }
-    // No change to one node helps while a quota, a dependency, its gang or the queue holds the group back.
-    let is_held =
-        metrics.obstacle.is_some() || !metrics.quota_exhausted.is_empty() || !dependencies.is_empty();
+    // No change to one node helps while a quota, a dependency, a disk, its gang or the queue holds the group back.
+    let is_held = metrics.obstacle.is_some() || !metrics.quota_exhausted.is_empty() || waits;
     let changes =
         if best.is_some() || placed_everywhere || is_held { Vec::new() } else { needed(&trial, &nodes) };
     let devices = job.task_groups[group].device_asks().cloned().collect();
     let group = Name::from(question.group);
-    Some(GroupExplained { group, ask, devices, nodes, pass: metrics, best, evicted, changes, dependencies })
+    Some(GroupExplained {
+        group,
+        ask,
+        devices,
+        nodes,
+        pass: metrics,
+        best,
+        evicted,
+        changes,
+        dependencies,
+        awaited_home,
+    })
+}
+
+/// Returns the node for which an instance of the group waits although others may have room.
+fn awaited_home(placer: &mut Placer<'_>, question: &Question<'_>, group: usize) -> Option<NodeId> {
+    let (snapshot, job, key) = (placer.snapshot(), question.job, question.job.key());
+    let task_group = &job.task_groups[group];
+    let is_blocked = snapshot.open_evals_of_job(&key).any(|eval| eval.failed.contains_key(question.group));
+    if question.without.is_some() || !task_group.has_fixed_disk() || !is_blocked {
+        return None;
+    }
+
+    let is_due = |alloc: &Alloc| {
+        may_stand_for_instance(alloc) && (alloc.is_terminal() || alloc.job.version < job.version)
+    };
+    let of_group = snapshot.allocs_of_job(&key).filter(|alloc| *alloc.group == *question.group);
+    of_group.filter(|alloc| i64::from(alloc.index) < task_group.count && is_due(alloc)).find_map(|alloc| {
+        let preferred = snapshot.data_node(job, task_group, alloc.index, Some(alloc));
+        let request = Request { index: alloc.index, preferred, ..Request::default() };
+        preferred.filter(|_| placer.awaits_home(job, group, &request).is_some())
+    })
 }
 
 /// Returns why the group's gang did not fit at its last try, which room for one member does not change.

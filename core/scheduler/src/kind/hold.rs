@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use model::{ClientStatus, EvalStatus, EvalTrigger, HeldRoom, Hold, Nanos, QueueRole};
+use model::{ClientStatus, EvalStatus, HeldRoom, Hold, Nanos, QueueRole};
 
 use super::writer::gang_request;
 use crate::cluster::Cluster;
@@ -68,9 +68,7 @@ pub(super) fn hold_homes(scope: &Scope<'_>, nodes: Vec<HeldRoom>, followups: &mu
     if nodes.is_empty() {
         return;
     }
-    let config = snapshot.config.queue();
-    let polls =
-        || snapshot.open_evals_of_job(&eval.job).filter(|poll| poll.trigger == EvalTrigger::RollingUpdate);
+    let polls = || snapshot.open_evals_of_job(&eval.job).filter(|open| open.is_poll());
     let is_current = |hold: &&Arc<Hold>| hold.job_modify_index == job.job_modify_index;
     let since = polls().filter_map(|poll| poll.hold.as_ref().filter(is_current)).map(|hold| hold.since).min();
     let hold = Hold {
@@ -82,7 +80,7 @@ pub(super) fn hold_homes(scope: &Scope<'_>, nodes: Vec<HeldRoom>, followups: &mu
 
     let is_held = polls()
         .any(|poll| poll.id != eval.id && poll.wait_until > now && poll.hold.as_deref() == Some(&hold));
-    if is_held || !config.holds || now >= hold.expires(config.hold_limit) {
+    if is_held || now >= hold.expires(snapshot.config.queue().hold_limit) {
         followups.wait_for(snapshot, now, CAUSE);
     } else {
         followups.poll(now, CAUSE).hold = Some(Arc::new(hold));

@@ -7,7 +7,7 @@ use model::{Alloc, AllocId, NodeId, StopReason, TaskGroup};
 
 use super::writer::{Unplaced, Writer, request};
 use crate::gang::{GangFailure, GangPlacement, GangRequest, Member, place_gang, wait_for_homes};
-use crate::place::{Placer, has_fixed_disk};
+use crate::place::Placer;
 use crate::plan_builder::PlanBuilder;
 use crate::reconcile::{GroupOutcome, PendingPlacement, Stop};
 
@@ -150,7 +150,7 @@ impl Writer<'_, '_> {
         // Those beyond the required number join later.
         for Member { group, request } in gang.members.iter().skip(placed.len()).filter(|_| !placed.is_empty())
         {
-            if self.placer.wait_for_home(gang.job, *group, request).is_some() {
+            if self.placer.awaits_home(gang.job, *group, request).is_some() {
                 self.placer.keep_home(gang.job, *group, request);
             }
         }
@@ -167,5 +167,5 @@ impl Writer<'_, '_> {
 }
 
 fn has_disk(alloc: &Alloc) -> bool {
-    alloc.task_group().is_some_and(has_fixed_disk)
+    alloc.task_group().is_some_and(TaskGroup::has_fixed_disk)
 }

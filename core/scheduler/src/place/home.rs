@@ -35,6 +35,12 @@ impl Placer<'_> {
         group: usize,
         request: &Request,
     ) -> Option<Box<AllocMetric>> {
+        let row = self.awaits_home(job, group, request)?;
+        Some(self.failure_on(job, group, request.index, row))
+    }
+
+    /// Like [`Self::wait_for_home`], but returns only that node's row.
+    pub(crate) fn awaits_home(&mut self, job: &Arc<Job>, group: usize, request: &Request) -> Option<usize> {
         let row = self.home_being_cleared(job, group, request)?;
         let (pass, cluster) = self.pass(job, group, request.index);
         let is_full = match pass.verdict(row) {
@@ -43,7 +49,7 @@ impl Placer<'_> {
             // Like room, a volume is free again when its user ends.
             Verdict::Filtered(_) => pass.awaits_volume(cluster, row),
         };
-        is_full.then(|| self.failure_on(job, group, request.index, row))
+        is_full.then_some(row)
     }
 
     /// Keeps the plan's other placements out of the room that an instance needs at its disk, and notes that room for a hold.
@@ -90,7 +96,7 @@ impl Placer<'_> {
     }
 
     fn home(&self, group: &TaskGroup, request: &Request) -> Option<usize> {
-        self.cluster.row(request.preferred.filter(|_| has_fixed_disk(group))?)
+        self.cluster.row(request.preferred.filter(|_| group.has_fixed_disk())?)
     }
 
     /// Returns the use of a row without an instance, the earlier versions of its job, and all that is stopping.
@@ -107,11 +113,6 @@ impl Placer<'_> {
         }
         used
     }
-}
-
-/// Whether a group has a disk that it would lose on another node.
-pub(crate) fn has_fixed_disk(group: &TaskGroup) -> bool {
-    group.sticky_disk().is_some_and(|disk| !disk.migrate)
 }
 
 fn is_stopping(alloc: &Alloc) -> bool {

@@ -38,7 +38,6 @@ pub(crate) use device_shortage::{SHARE_UNIT, describe_shortage, full_name};
 pub(crate) use group_feasibility::GroupFeasibility;
 pub(crate) use group_pass::GroupPass;
 pub(crate) use holders::free_devices;
-pub(crate) use home::has_fixed_disk;
 pub use near_miss::Distance;
 pub(crate) use placer::{Placed, Placer, Rejection, RuledOut};
 pub use preempt::may_evict;

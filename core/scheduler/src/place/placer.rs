@@ -286,7 +286,7 @@ impl<'a> Placer<'a> {
         request: &mut Request,
     ) -> Option<Placed> {
         if self.quota.exceeded(&job.task_groups[group]).is_some()
-            || self.wait_for_home(job, group, request).is_some()
+            || self.awaits_home(job, group, request).is_some()
         {
             return None;
         }

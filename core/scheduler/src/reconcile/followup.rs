@@ -18,10 +18,6 @@ pub(crate) struct Followups<'a> {
     pub(crate) created: Vec<Eval>,
 }
 
-fn is_poll(eval: &Eval) -> bool {
-    eval.trigger == EvalTrigger::RollingUpdate
-}
-
 impl<'a> Followups<'a> {
     /// None yet. `salt` tells the tries of one evaluation apart.
     pub(crate) const fn new(eval: &'a Eval, salt: u128) -> Self {
@@ -55,17 +51,17 @@ impl<'a> Followups<'a> {
         let is_ahead = |eval: &Eval| {
             eval.id != self.eval.id && eval.status == EvalStatus::Pending && eval.wait_until > now
         };
-        if !state.open_evals_of_job(&self.eval.job).any(|eval| is_poll(eval) && is_ahead(eval)) {
+        if !state.open_evals_of_job(&self.eval.job).any(|eval| eval.is_poll() && is_ahead(eval)) {
             self.poll(now, cause);
         }
     }
 
     /// Returns this evaluation's next look at the job, even if another one is pending.
     pub(crate) fn poll(&mut self, now: Timestamp, cause: &str) -> &mut Eval {
-        if let Some(at) = self.created.iter().position(is_poll) {
+        if let Some(at) = self.created.iter().position(Eval::is_poll) {
             return &mut self.created[at];
         }
-        let last = if is_poll(self.eval) { self.eval.delay() } else { Nanos::ZERO };
+        let last = if self.eval.is_poll() { self.eval.delay() } else { Nanos::ZERO };
         let pause = Nanos(last.0 + FIRST_PAUSE.0).clamp(FIRST_PAUSE, LONGEST_PAUSE);
         self.create(EvalTrigger::RollingUpdate, &format!("created to wait for {cause}"), now + pause)
     }

@@ -53,10 +53,7 @@ impl UnclaimedDisks {
 
 /// Has placements avoid the nodes with disks that cannot move, and whose instances are placed later, as after a reschedule delay.
 fn reserve_nodes(scope: &Scope<'_>, outcome: &mut GroupOutcome, holders: &BTreeMap<u32, Arc<Alloc>>) {
-    let Some(group) = scope.job.group(&outcome.group) else { return };
-    if group.sticky_disk().is_none_or(|disk| disk.migrate) {
-        return;
-    }
+    let Some(group) = scope.job.group(&outcome.group).filter(|group| group.has_fixed_disk()) else { return };
     let updated = outcome.destructive.iter().map(|(index, _)| *index);
     let placed: BTreeSet<u32> =
         outcome.place.iter().filter(|place| !place.canary).map(|place| place.index).chain(updated).collect();

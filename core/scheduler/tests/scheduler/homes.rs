@@ -131,11 +131,13 @@ fn an_instance_grows_into_the_room_of_a_group_that_is_replaced_with_it() {
 
 #[test]
 fn the_awaited_room_is_kept_from_the_job_and_held_against_others() {
-    let holds = json!({ "QueueConfig": { "HoldsEnabled": true, "HoldLimit": 60_000_000_000_i64 } });
-    let more = format!("config {holds}\nnode b mem=4000\njob big service mem=450\n{STOPPING}");
-    let outcome = run(&resized([200, 0], [700, 340], &more), None);
-    assert_eq!(nodes(&outcome), [node_id("b")]);
+    for is_enabled in [true, false] {
+        let holds = json!({ "QueueConfig": { "HoldsEnabled": is_enabled, "HoldLimit": 60_000_000_000_i64 } });
+        let more = format!("config {holds}\nnode b mem=4000\njob big service mem=450\n{STOPPING}");
+        let outcome = run(&resized([200, 0], [700, 340], &more), None);
+        assert_eq!(nodes(&outcome), [node_id("b")]);
 
-    let hold = outcome.created.iter().find_map(|eval| eval.hold.as_ref()).unwrap();
-    assert_eq!(hold.on(node_id("a")).map(|room| (room.memory_mb, room.awaited.len())), Some((700, 2)));
+        let hold = outcome.created.iter().find_map(|eval| eval.hold.as_ref()).unwrap();
+        assert_eq!(hold.on(node_id("a")).map(|room| (room.memory_mb, room.awaited.len())), Some((700, 2)));
+    }
 }

@@ -55,10 +55,11 @@ impl State {
     }
 
     /// Returns the holds that are in force. One for an earlier version of its job is not.
+    ///
+    /// That of a poll protects a sticky disk, so it does not depend on the settings of the queue.
     pub fn holds(&self) -> impl Iterator<Item = ActiveHold<'_>> {
-        let evals = self.holding_evals.iter().filter(|_| self.config.queue().holds);
-        evals.filter_map(|id| {
-            let eval = self.eval(*id)?;
+        self.holding_evals.iter().filter_map(|id| {
+            let eval = self.eval(*id).filter(|eval| self.config.queue().holds || eval.is_poll())?;
             let (job, hold) =
                 (self.job(&eval.job)?, eval.hold.as_ref().filter(|hold| !hold.nodes.is_empty())?);
             let precedence = Precedence::of(job, eval.priority);

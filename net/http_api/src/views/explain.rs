@@ -51,13 +51,21 @@ pub fn group_explained(
         description: dependency.to_string(),
     });
 
+    let mut metric = metric_view(&group.pass);
+    if let Some(node) = group.awaited_home {
+        metric.obstacle = format!(
+            "its sticky disk is on {}, which is full until allocations there have stopped",
+            name_of(state, node)
+        );
+    }
+
     GroupExplainedView {
         group: group.group.to_string(),
         ask: ask(group),
         gpus: device_use(group.nodes.iter().map(gpus).sum()),
         scores_device_loss: group.nodes.iter().any(|node| node.device_loss.is_some()),
         tied_nodes: tied_nodes(group) as u64,
-        metric: metric_view(&group.pass),
+        metric,
         node_id: group.best.map_or_else(String::new, |id| id.to_string()),
         node_name: group.best.map_or_else(String::new, |id| name_of(state, id)),
         preempted: group.evicted.iter().map(ToString::to_string).collect(),
