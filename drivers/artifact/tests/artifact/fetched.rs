@@ -162,10 +162,13 @@ fn passwords() {
     let other = Site::new(vec![("/there", Page::Bytes(b"p".to_vec()))], None);
     let moved =
         Page::Moved(format!("http://localhost:{}/there", other.address.rsplit_once(':').expect("port").1));
-    let site = Site::new(vec![("/plain", Page::Bytes(b"p".to_vec())), ("/moved", moved)], None);
+    let other_port = Page::Moved(format!("http://{}/there", other.address));
+    let pages = vec![("/plain", Page::Bytes(b"p".to_vec())), ("/moved", moved), ("/port", other_port)];
+    let site = Site::new(pages, None);
     let at = |user: &str, path: &str| Host::new().fetch(&format!("http://{user}@{}/{path}", site.address));
     assert_eq!(at("me:p%40s%3As%21", "plain"), "plain=p");
     assert_eq!(at("me", "moved"), "moved=p");
+    assert_eq!(at("me", "port"), "port=p");
     let asked = |site: &Site| site.asked.lock().join("\n\n");
     // `me:p@s:s!` and `me:`, in lower case as the log has them.
     for basic in ["bwu6cebzonmh", "bwu6"] {
