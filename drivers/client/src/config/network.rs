@@ -78,6 +78,11 @@ impl NetworkSettings {
         Some(Ipv6Addr::from(u128::from(first) + u128::from(place)))
     }
 
+    /// The bridge's IPv6 address and the length of its prefix.
+    pub fn gateway_v6(&self) -> Option<(Ipv6Addr, u8)> {
+        self.v6_of(self.gateway()).zip(self.subnet_v6.map(|(_, prefix)| prefix))
+    }
+
     /// Addresses for allocations, both ends included.
     pub fn addresses(&self) -> (u32, u32) {
         let first = u32::from(self.subnet);

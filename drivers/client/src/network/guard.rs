@@ -196,7 +196,7 @@ fn for_namespace(shared: &Shared, context: &AllocContext, network: &Network) -> 
 
     let mut rules = vec![format!("iifname != \"{INNER}\"")];
     rules.extend(set(&addresses).map(|addresses| format!("ip saddr {addresses}")));
-    rules.extend(settings.v6_of(settings.gateway()).map(|gateway| format!("ip6 saddr {gateway}")));
+    rules.extend(settings.gateway_v6().map(|(gateway, _)| format!("ip6 saddr {gateway}")));
     rules.extend(network.team.or_else(|| peers.values().find_map(|peer| peer.team)).map(|team| {
         let [first, high, low, ..] = mac(team, Ipv4Addr::UNSPECIFIED);
         format!("ether saddr & ff:ff:ff:00:00:00 == {first:02x}:{high:02x}:{low:02x}:00:00:00")

@@ -211,9 +211,7 @@ pub(super) fn make_bridge(settings: &NetworkSettings, resolves: bool) -> Result<
 
 /// Gives the bridge its IPv6 address and has the host forward for it, if that is configured and not so yet. Blocks.
 pub(super) fn add_ipv6(settings: &NetworkSettings) -> Result<(), MakeError> {
-    let Some((gateway, (_, prefix))) = settings.v6_of(settings.gateway()).zip(settings.subnet_v6) else {
-        return Ok(());
-    };
+    let Some((gateway, prefix)) = settings.gateway_v6() else { return Ok(()) };
     host::add_bridge_address6(&settings.bridge, gateway, prefix)
         .map_err(|source| MakeError::Io { step: "give the bridge IPv6", source })
 }
@@ -222,10 +220,9 @@ pub(super) fn add_ipv6(settings: &NetworkSettings) -> Result<(), MakeError> {
 pub(super) fn attach(settings: &NetworkSettings, alloc: AllocId, network: &Network) -> Result<(), MakeError> {
     let (Some(namespace), Some(address)) = (&network.namespace, network.address) else { return Ok(()) };
     let (gateway, failed) = (settings.gateway(), |step| move |source| MakeError::Io { step, source });
-    let gateway_v6 = settings.v6_of(gateway).zip(settings.subnet_v6);
     add_ipv6(settings)?;
-    let v6 = settings.v6_of(address).zip(gateway_v6);
-    let v6 = v6.map(|(address, (gateway, (_, prefix)))| Attachment6 { address, prefix, gateway });
+    let v6 = settings.v6_of(address).zip(settings.gateway_v6());
+    let v6 = v6.map(|(address, (gateway, prefix))| Attachment6 { address, prefix, gateway });
     let outer = Network::host_link(alloc);
     let attachment = Attachment {
         bridge: &settings.bridge,
