@@ -2,6 +2,24 @@
 
 use text::matches_wildcard;
 
+/// How well a pattern matches a name: the name itself is closest, then the pattern with the most letters.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Closeness {
+    Letters(usize),
+    Exact,
+}
+
+impl Closeness {
+    /// Returns `None` if the pattern does not match.
+    pub(crate) fn of(pattern: &str, name: &str) -> Option<Self> {
+        if pattern == name {
+            return Some(Self::Exact);
+        }
+        matches_wildcard(pattern, name)
+            .then(|| Self::Letters(pattern.chars().filter(|letter| *letter != '*').count()))
+    }
+}
+
 /// Things by pattern.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Patterns<T>(Vec<(String, T)>);
@@ -25,17 +43,19 @@ impl<T: Default> Patterns<T> {
 }
 
 impl<T> Patterns<T> {
-    /// Returns the value of the pattern closest to a name: the name itself, or else the match with the most letters.
+    /// Returns the value of the pattern closest to a name.
     pub(crate) fn closest(&self, name: &str) -> Option<&T> {
-        if let Some((_, found)) = self.0.iter().find(|(pattern, _)| pattern == name) {
-            return Some(found);
-        }
-        let letters = |pattern: &str| pattern.chars().filter(|letter| *letter != '*').count();
-        self.0
+        self.closest_match(name).map(|(_, found)| found)
+    }
+
+    /// Like [`Self::closest`], with how close that pattern is.
+    pub(crate) fn closest_match(&self, name: &str) -> Option<(Closeness, &T)> {
+        let matches = self
+            .0
             .iter()
-            .filter(|(pattern, _)| matches_wildcard(pattern, name))
-            .max_by(|(one, _), (other, _)| (letters(one), one).cmp(&(letters(other), other)))
-            .map(|(_, found)| found)
+            .filter_map(|(pattern, value)| Some((Closeness::of(pattern, name)?, pattern, value)));
+        let (closeness, _, found) = matches.max_by_key(|(closeness, pattern, _)| (*closeness, *pattern))?;
+        Some((closeness, found))
     }
 
     /// Everything, whatever its pattern.

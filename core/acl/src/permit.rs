@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use crate::Level;
-use crate::pattern::Patterns;
-use crate::rules::{NamespaceRule, PathRule, Rules, intended_names};
+use crate::pattern::{Closeness, Patterns};
+use crate::rules::{PathRule, Rules, intended_names};
 
 /// The capabilities listed under one pattern.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -75,6 +75,8 @@ pub struct Permit {
     management: bool,
     namespaces: Patterns<Grants>,
     variables: Patterns<Patterns<Grants>>,
+    /// The namespaces and paths that rules under a malformed name were meant to deny. In `variables` they would hide other patterns.
+    intended_denials: Vec<(String, String)>,
     node_pools: Patterns<Grants>,
     host_volumes: Patterns<Grants>,
     agent: Level,
@@ -97,12 +99,9 @@ impl Permit {
     #[must_use]
     pub fn of<'a>(policies: impl IntoIterator<Item = &'a Rules>) -> Permit {
         let mut permit = Permit::default();
-        let mut namespaces = Vec::new();
         for rules in policies {
             permit.add(rules);
-            namespaces.extend(&rules.namespaces);
         }
-        namespaces.into_iter().for_each(|rule| permit.deny_intended_variables(rule));
         permit
     }
 
@@ -122,6 +121,10 @@ impl Permit {
                 if capabilities.contains(&"read") {
                     paths.add(path, &["list"]);
                 }
+                for namespace in intended_names(&rule.name).filter(|_| capabilities.contains(&"deny")) {
+                    let paths = intended_names(path).chain([path.as_str()]);
+                    self.intended_denials.extend(paths.map(|path| (namespace.to_owned(), path.to_owned())));
+                }
             }
         }
         for rule in &rules.node_pools {
@@ -137,18 +140,6 @@ impl Permit {
         if let Some(rule) = &rules.operator {
             self.operator = self.operator.max(rule.level);
             self.operator_rights.add(&rule.capabilities);
-        }
-    }
-
-    /// Applies the denied paths of a rule with a malformed name to the namespaces that it was meant for, once all grants are known.
-    fn deny_intended_variables(&mut self, rule: &NamespaceRule) {
-        for denial in rule.variables.iter().flatten().filter(|path| path.capabilities.contains(&"deny")) {
-            for namespace in intended_names(&rule.name) {
-                // A new pattern hides the wider one, so it starts with that one's paths.
-                let mut paths = self.variables.closest(namespace).cloned().unwrap_or_default();
-                paths.add(&denial.path, &["deny"]);
-                *self.variables.entry(namespace) = paths;
-            }
         }
     }
 
@@ -193,7 +184,9 @@ impl Permit {
         if self.management {
             return true;
         }
-        if self.namespaces.closest(namespace).is_some_and(Grants::denies) {
+        if self.namespaces.closest(namespace).is_some_and(Grants::denies)
+            || self.is_meant_to_be_denied(namespace, path)
+        {
             return false;
         }
         if let Some(grants) = self.variables.closest(namespace).and_then(|paths| paths.closest(path))
@@ -203,6 +196,19 @@ impl Permit {
         }
         let reads = matches!(capability, "list" | "read");
         reads && self.workload.as_ref().is_some_and(|workload| workload.owns(namespace, path))
+    }
+
+    /// Whether one of the intended denials matches a variable at least as closely as the well-formed rules do.
+    fn is_meant_to_be_denied(&self, namespace: &str, path: &str) -> bool {
+        let of_well_formed = || {
+            let (of_namespace, paths) = self.variables.closest_match(namespace)?;
+            Some((of_namespace, paths.closest_match(path)?.0))
+        };
+        let denials = self.intended_denials.iter();
+        let closest = denials
+            .filter_map(|denial| Closeness::of(&denial.0, namespace).zip(Closeness::of(&denial.1, path)))
+            .max();
+        closest.is_some() && closest >= of_well_formed()
     }
 
     /// Whether a policy grants a capability on at least one path of variables.

@@ -98,7 +98,6 @@ fn a_malformed_name_denies_what_it_was_meant_to_and_grants_nothing() {
           policy = "write"
           variables {
             path "app/token" { capabilities = ["deny"] }
-            path "app/secret/p*" { capabilities = ["deny"] }
             path "other" { capabilities = ["read"] }
           }
         }
@@ -115,6 +114,32 @@ fn a_malformed_name_denies_what_it_was_meant_to_and_grants_nothing() {
     assert_eq!(["prod", "bank-a", "qa"].map(|name| permit.sees_namespace(name)), [false, false, true]);
     assert!(!permit.in_namespace("qa", "submit-job"));
     assert_eq!(["gpu", "edge", "cpu"].map(|pool| permit.on_node_pool(pool, "read")), [false, false, true]);
+}
+
+#[test]
+fn a_denial_under_a_malformed_name_takes_away_only_its_paths() {
+    const PATTERNS: [&str; 4] = ["*", "prod-*", "*-db", "prod-db"];
+    let rule = |namespace: &str, path: &str, capability: &str| {
+        format!(
+            r#"namespace "{namespace}" {{ variables {{ path "{path}" {{ capabilities = ["{capability}"] }} }} }}"#
+        )
+    };
+    let pairs = PATTERNS.into_iter().flat_map(|granted| PATTERNS.map(|denied| (granted, denied)));
+
+    for (granted, denied) in pairs {
+        let (grant, denial) = (rule(granted, "*", "read"), rule(denied, "*", "deny"));
+        for meant in PATTERNS {
+            let malformed = rule(&format!("{meant},dev"), "secret/*", "deny");
+            let (before, after) = (permit(&[&grant, &denial]), permit(&[&malformed, &grant, &denial]));
+            let reads = |permit: &Permit, path| permit.on_variable("prod-db", path, "read");
+            let corrected = permit(&[&rule(meant, "secret/*", "deny"), &grant, &denial]);
+
+            let case = format!("{granted} {denied} {meant}");
+            assert_eq!(reads(&after, "app"), reads(&before, "app"), "{case}");
+            assert_eq!(reads(&after, "secret/x"), reads(&corrected, "secret/x"), "{case}");
+            assert_eq!(after.sees_namespace("dev"), before.sees_namespace("dev"), "{case}");
+        }
+    }
 }
 
 #[test]
