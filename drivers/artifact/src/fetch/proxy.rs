@@ -38,8 +38,7 @@ impl Route {
         };
 
         let (no_proxy, host) = (either_case("NO_PROXY").unwrap_or_default(), url.host().unwrap_or_default());
-        let mut prefixes = no_proxy.split(',').map(str::trim).filter_map(prefix);
-        if prefixes.any(|prefix| host.starts_with(prefix))
+        if no_proxy.split(',').any(|entry| matches_in_part(entry.trim(), host))
             || connector::is_exempt(&no_proxy, &format!("{host}:{}", url.port_u16().unwrap_or(default_port)))
         {
             return Ok(None);
@@ -91,9 +90,12 @@ impl Route {
     }
 }
 
-/// Returns the start of the hosts that an entry of `NO_PROXY` such as `192.168.*` or `192.168.` stands for.
-fn prefix(entry: &str) -> Option<&str> {
-    entry.strip_suffix('*').or_else(|| entry.ends_with('.').then_some(entry))
+/// Whether a host begins or ends as an entry of `NO_PROXY` such as `192.168.*`, `192.168.` or `*-internal.corp` says.
+fn matches_in_part(entry: &str, host: &str) -> bool {
+    let (entry, host) = (entry.to_ascii_lowercase(), host.to_ascii_lowercase());
+    let prefix = entry.strip_suffix('*').or_else(|| entry.ends_with('.').then_some(&entry));
+    prefix.is_some_and(|prefix| host.starts_with(prefix))
+        || entry.strip_prefix('*').is_some_and(|suffix| host.ends_with(suffix))
 }
 
 #[cfg(test)]
@@ -221,9 +223,11 @@ mod tests {
     fn exemptions_have_the_forms_of_the_manual() {
         let variables = [
             ("HTTP_PROXY", "http://proxy:1"),
-            ("NO_PROXY", "10.0.0.0/8, corp.test,one:81,192.168.*,fd00::/8"),
+            ("NO_PROXY", "10.0.0.0/8, corp.test,one:81,192.168.*,fd00::/8,*-in.test"),
         ];
-        for host in ["10.9.0.1", "corp.test", "files.corp.test", "one:81", "192.168.1.1", "[fd00::1]"] {
+        for host in
+            ["10.9.0.1", "corp.test", "files.corp.test", "one:81", "192.168.1.1", "[fd00::1]", "a-IN.test"]
+        {
             assert_eq!(way(&format!("http://{host}/"), &variables), "direct", "{host}");
         }
         for host in ["11.0.0.1", "othercorp.test", "one", "127.0.0.1"] {

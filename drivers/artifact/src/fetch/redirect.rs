@@ -4,10 +4,15 @@ use std::collections::BTreeMap;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use url::Url;
+use percent_encoding::{AsciiSet, CONTROLS, utf8_percent_encode};
+use ureq::http::Uri;
+use url::{Position, Url};
 
 use crate::error::FetchError;
 use crate::source::Address;
+
+/// The characters that a query cannot have on the wire.
+const QUERY: &AsciiSet = &CONTROLS.add(b'"').add(b'<').add(b'>');
 
 /// One request on the way to a file.
 pub(super) struct Hop {
@@ -41,11 +46,9 @@ impl Hop {
     pub(super) fn follow(mut self, location: &str) -> Result<Self, FetchError> {
         let invalid = |error| FetchError::Unavailable(format!("invalid redirect: {error}"));
         let from = Url::parse(&self.url).map_err(invalid)?;
-        // The query stays as it is written, since a signature may cover it.
         let location = location.split_once('#').map_or(location, |(location, _)| location);
         let (path, query) = location.split_at(location.find('?').unwrap_or(location.len()));
-        let mut to = from.join(path).map_err(invalid)?;
-        to.set_query(None);
+        let to = from.join(&path.replace('\\', "%5C")).map_err(invalid)?;
         if !matches!(to.scheme(), "http" | "https") {
             return Err(FetchError::Unusable(format!("a redirect leads to a {}: URL", to.scheme())));
         }
@@ -53,18 +56,28 @@ impl Hop {
         let is_same_host = from.host() == to.host();
         let is_upgrade = is_same_host && (from.scheme(), to.scheme()) == ("http", "https");
         // Another port of the host may be somebody else's.
-        if from.origin() != to.origin() && !is_upgrade {
+        if (from.origin() != to.origin() && !is_upgrade) || !to.username().is_empty() {
             self.login = None;
         }
         self.headers.retain(|name, _| match name.to_ascii_lowercase().as_str() {
-            // Job files written for Nomad rely on this header at other ports.
-            "authorization" => is_upgrade || (is_same_host && from.scheme() == to.scheme()),
+            // Job files written for Nomad rely on these headers at other ports.
+            "authorization" | "cookie" => is_upgrade || (is_same_host && from.scheme() == to.scheme()),
             "host" => is_same_host,
-            "cookie" => false,
             _ => true,
         });
-        Ok(Self { url: format!("{to}{}", query.replace(' ', "+")), ..self })
+
+        // Path and query stay as they are written where they can, since a signature may cover them.
+        let written = absolute(path);
+        let path = written.as_ref().map_or(to.path(), Uri::path);
+        let query = utf8_percent_encode(query, QUERY).to_string().replace(' ', "+");
+        Ok(Self { url: format!("{}{path}{query}", &to[..Position::BeforePath]), ..self })
     }
+}
+
+/// Parses a location whose path does not depend on that of the request.
+fn absolute(location: &str) -> Option<Uri> {
+    let is_path = location.starts_with('/') && !location.starts_with("//");
+    location.parse().ok().filter(|uri: &Uri| is_path || uri.scheme().is_some())
 }
 
 #[cfg(test)]
@@ -85,11 +98,12 @@ mod tests {
     #[test]
     fn credentials_stay_with_their_server() {
         for (from, location, expected) in [
-            ("http://a/x", "/y", "login Authorization Host X-Own"),
-            ("http://a/x", "http://A:80/y", "login Authorization Host X-Own"),
-            ("http://a:81/x", "https://a:82/y", "login Authorization Host X-Own"),
-            ("http://a/x", "http://a:81/y", "Authorization Host X-Own"),
-            ("https://a/x", "https://a:81/y", "Authorization Host X-Own"),
+            ("http://a/x", "/y", "login Authorization Cookie Host X-Own"),
+            ("http://a/x", "http://A:80/y", "login Authorization Cookie Host X-Own"),
+            ("http://a:81/x", "https://a:82/y", "login Authorization Cookie Host X-Own"),
+            ("http://a/x", "http://a:81/y", "Authorization Cookie Host X-Own"),
+            ("https://a/x", "https://a:81/y", "Authorization Cookie Host X-Own"),
+            ("http://a/x", "http://other:pw@a/y", "Authorization Cookie Host X-Own"),
             ("https://a/x", "http://a/y", "Host X-Own"),
             ("http://a/x", "https://b/y", "X-Own"),
             ("http://a/x", "//a.b/y", "X-Own"),
@@ -105,6 +119,9 @@ mod tests {
     fn a_location_is_relative_to_its_request_and_keeps_its_escapes() {
         let target = |location| hop("http://a:81/d/x?q").follow(location).map(|hop| hop.url);
         assert_eq!(target("../a b?s=a%2Fb'c d#part").unwrap(), "http://a:81/a%20b?s=a%2Fb'c+d");
+        assert_eq!(target("/g/%2e%2e/a?\"b\"").unwrap(), "http://a:81/g/%2e%2e/a?%22b%22");
+        assert_eq!(target(r"/\b/c").unwrap(), r"http://a:81/\b/c");
+        assert_eq!(target("https://b").unwrap(), "https://b/");
         assert_eq!(target("?r").unwrap(), "http://a:81/d/x?r");
         assert_eq!(target("file:///etc/passwd").unwrap_err().to_string(), "a redirect leads to a file: URL");
     }
