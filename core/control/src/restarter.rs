@@ -9,11 +9,11 @@
 
 use std::collections::BTreeMap;
 
-use model::{Alloc, JobKey, Nanos, StopReason, Timestamp};
-use state::Command;
+use model::{Alloc, ClientStatus, EvalStatus, JobKey, JobKind, Nanos, StopReason, Timestamp};
 use state::apply::{RestartCommand, RestartStep};
 use state::availability::{Condition, HealthBlock, Wait};
 use state::tables::RollingRestart;
+use state::{Command, State};
 
 use crate::disruptions::Disruptions;
 
@@ -67,6 +67,14 @@ fn next_step(
         .collect();
     remaining.sort_by_key(|(condition, _)| *condition);
     let Some(&(condition, first)) = remaining.first() else { return finish(disruptions, restart, since) };
+    if let Some(failed) = uncounted_failure(state, first) {
+        return wait(
+            restart,
+            first,
+            Wait::Instance(failed, Condition::Crashed),
+            disruptions.now.since(since),
+        );
+    }
 
     let allowed = remaining.iter().filter(|(condition, alloc)| {
         let group = disruptions.group_of(HealthBlock::Update, alloc);
@@ -82,6 +90,22 @@ fn next_step(
     let cause =
         disruptions.group_of(HealthBlock::Update, first).wait().unwrap_or(Wait::Instance(first, condition));
     wait(restart, first, cause, disruptions.now.since(since))
+}
+
+/// Returns a failed allocation in the group of a system job's `alloc` whose version has just been superseded, as by `auto_revert`.
+/// It no longer counts as an instance, although the pending evaluation may replace it.
+fn uncounted_failure<'a>(state: &'a State, alloc: &Alloc) -> Option<&'a Alloc> {
+    let key = alloc.job_key();
+    let job = state.job(&key).filter(|job| job.kind() == JobKind::System)?;
+    state
+        .open_evals_of_job(&key)
+        .find(|eval| eval.status == EvalStatus::Pending && eval.wait_until.is_never())?;
+    let is_superseded_failure = |other: &Alloc| {
+        let is_left =
+            other.client == ClientStatus::Failed && !other.desired.is_terminal() && other.next.is_none();
+        is_left && other.group == alloc.group && other.job.version != job.version
+    };
+    state.allocs_of_job(&key).map(AsRef::as_ref).find(|other| is_superseded_failure(other))
 }
 
 /// An instance that was replaced instead of restarted has to be healthy too.
