@@ -174,3 +174,16 @@ fn a_failed_instance_beyond_a_lower_count_does_not_displace_a_lower_one() {
 fn a_preempted_double_does_not_take_over_the_disk_of_its_instance() {
     assert_eq!(run(1_280_025, Clocks::Right, false).violation, None);
 }
+
+/// The revert makes the failed allocation one of an earlier version before its replacement is placed.
+#[test]
+fn a_rolling_restart_of_a_system_job_waits_through_an_automatic_revert() {
+    assert_eq!(run(1_302_710, Clocks::Right, false).violation, None);
+}
+
+#[test]
+fn a_move_under_a_failed_deployment_may_wait_for_a_client_that_is_down() {
+    for seed in [1_300_821, 1_300_888] {
+        assert_eq!(run(seed, Clocks::Right, false).violation, None, "{seed}");
+    }
+}

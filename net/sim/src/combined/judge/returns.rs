@@ -8,7 +8,7 @@ use super::Verdict;
 use crate::combined::servers::Decision;
 
 pub(super) fn check(decision: &Decision) -> Verdict {
-    let Decision { state, outcome, .. } = decision;
+    let Decision { date, state, outcome, .. } = decision;
     let (plan, key) = (&outcome.plan, &outcome.plan.job);
     let Some((job, deployment)) = state.job(key).zip(state.latest_deployment(key)) else { return Ok(()) };
     let group = &job.task_groups[0];
@@ -39,7 +39,7 @@ pub(super) fn check(decision: &Decision) -> Verdict {
             Some(run) if run.job_version < alloc.job.version => {
                 return Err(format!("downgrade: {} returns as version {}", alloc.name(), run.job_version));
             }
-            None if !waits => {
+            None if !waits && !state.awaits_disk_of(*date, alloc) => {
                 return Err(format!("no progress: {} is neither moved nor queued", alloc.name()));
             }
             Some(_) | None => {}
