@@ -2,6 +2,7 @@
 //!
 //! Limits: [`MAX_GROUPS`] groups in one answer unless one is named.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use model::{Alloc, AllocId, ClientStatus, DesiredStatus, Eval, EvalId, EvalTrigger, Job, JobKey, NodeId};
@@ -80,7 +81,8 @@ struct ExplainInput {
     eval: Eval,
     groups: Vec<String>,
     without: Option<AllocId>,
-    index: u32,
+    /// The number of the allocation; none for the next one of each group.
+    index: Option<u32>,
     penalty: Vec<NodeId>,
     runs_on: Option<NodeId>,
 }
@@ -109,7 +111,7 @@ fn answer(state: &Snapshot, asked: &ExplainInput, name: &str) -> Option<GroupAns
         job: &asked.job,
         group: name,
         eval: &asked.eval,
-        index: asked.index,
+        index: asked.index.unwrap_or_else(|| next_index(state, &asked.job, name)),
         without: asked.without,
         penalty: &asked.penalty,
     };
@@ -134,6 +136,30 @@ fn answer(state: &Snapshot, asked: &ExplainInput, name: &str) -> Option<GroupAns
         queued: summary.map_or(0, |summary| summary.queued),
         explained,
     })
+}
+
+/// Returns the number of the instance that a group places next: a missing one, else an outdated one, else a further one.
+pub(crate) fn next_index(state: &Snapshot, job: &Job, group: &str) -> u32 {
+    let Some(group) = job.group(group).filter(|group| group.may_have_home() && !job.kind().is_system())
+    else {
+        return 0;
+    };
+    let count = u32::try_from(group.count).unwrap_or(u32::MAX);
+    let is_placed = |alloc: &Alloc| {
+        !alloc.is_terminal()
+            || (job.kind().is_batch()
+                && alloc.job.version == job.version
+                && alloc.client == ClientStatus::Complete)
+    };
+    let placed =
+        state.allocs_of_job(&job.key()).filter(|alloc| *alloc.group == *group.name && is_placed(alloc));
+    let versions: BTreeMap<u32, u64> = placed.map(|alloc| (alloc.index, alloc.job.version)).collect();
+
+    let missing = (0..count).find(|index| !versions.contains_key(index));
+    let outdated =
+        || versions.range(..count).find(|(_, version)| **version < job.version).map(|(index, _)| *index);
+    // A further instance has no volume of its own yet.
+    missing.or_else(outdated).unwrap_or(if group.has_volumes_by_instance() { 0 } else { count })
 }
 
 fn look_up(state: &Snapshot, subject: &Subject) -> Result<ExplainInput, ExplainError> {
@@ -164,7 +190,7 @@ fn look_up(state: &Snapshot, subject: &Subject) -> Result<ExplainInput, ExplainE
                 groups: vec![alloc.group.to_string()],
                 eval,
                 without: Some(*id),
-                index: alloc.index,
+                index: Some(alloc.index),
                 penalty: earlier.iter().map(|event| event.previous_node).collect(),
                 runs_on: Some(alloc.node),
                 ..ExplainInput::of(&alloc.job)
@@ -180,7 +206,7 @@ impl ExplainInput {
             eval: Eval::new(EvalId::NONE, job.key(), job.kind(), 50, EvalTrigger::JobRegister),
             groups: Vec::new(),
             without: None,
-            index: 0,
+            index: None,
             penalty: Vec::new(),
             runs_on: None,
         }

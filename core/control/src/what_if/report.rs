@@ -75,6 +75,7 @@ pub fn what_if(
 fn why(state: &Snapshot, group: &Unplaced) -> Option<Box<scheduler::GroupExplained>> {
     let job = state.job(&group.job)?;
     let eval = Eval::new(EvalId::NONE, job.key(), job.kind(), 50, EvalTrigger::QueuedAllocs);
-    let question = Question { job, group: &group.group, eval: &eval, index: 0, without: None, penalty: &[] };
+    let index = crate::explain::next_index(state, job, &group.group);
+    let question = Question { job, group: &group.group, eval: &eval, index, without: None, penalty: &[] };
     explain_group(state, &question).map(Box::new)
 }

@@ -166,10 +166,21 @@ impl crate::TaskGroup {
     /// Whether an instance would leave data behind if it went to another node.
     #[must_use]
     pub fn has_local_data(&self) -> bool {
-        let is_local = |volume: &crate::VolumeRequest| {
-            volume.volume_type != VolumeType::Csi && (!volume.read_only || volume.sticky)
-        };
-        self.has_fixed_disk() || self.volumes.values().any(is_local)
+        self.has_fixed_disk() || self.has_local_volume()
+    }
+
+    /// Whether it has a host volume that is sticky, or that it may write to.
+    #[must_use]
+    pub fn has_local_volume(&self) -> bool {
+        self.volumes
+            .values()
+            .any(|volume| volume.volume_type != VolumeType::Csi && (!volume.read_only || volume.sticky))
+    }
+
+    /// Whether an instance may have a node to return to.
+    #[must_use]
+    pub fn may_have_home(&self) -> bool {
+        self.is_stateful() || self.has_local_data()
     }
 
     /// Whether each instance has data of its own, so that one cannot stand in for another.
