@@ -20,6 +20,9 @@ pub struct Precedence {
 }
 
 impl Precedence {
+    /// Ahead of every job.
+    pub const FIRST: Self = Self { priority: Reverse(i64::MAX), age: (0, 0) };
+
     /// Returns the place of a job whose evaluation has `priority`. Evaluations store up to 255; beyond that, the job knows.
     #[must_use]
     pub fn of(job: &Job, priority: u8) -> Self {

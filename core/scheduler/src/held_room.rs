@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use model::{
     AllocId, Assigned, AssignedDevice, AssignedTask, Exclusive, GroupAsk, HeldRoom, Hold, Job, JobKind, Name,
-    NodeId, Precedence, Share, StopReason, TaskGroup, Timestamp,
+    NodeId, Placement, Plan, Precedence, Share, StopReason, TaskGroup, Timestamp,
 };
 use state::State;
 use state::tables::ActiveHold;
@@ -21,10 +21,16 @@ use crate::usage::{Amounts, Claim};
 
 /// The holder of what is kept free. No allocation has this id.
 const HOLDER: AllocId = AllocId(u128::MAX);
+/// The same for holds that guard data. They are passed separately, and a claim is given back by its id.
+const GUARD: AllocId = AllocId(u128::MAX - 1);
 
 /// The holds that a job has to respect.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct BindingHolds(Vec<Arc<Hold>>);
+pub(crate) struct BindingHolds {
+    of_queue: Vec<Arc<Hold>>,
+    /// Those of instances that wait for the node with their data.
+    of_data: Vec<Arc<Hold>>,
+}
 
 impl BindingHolds {
     /// Finds the holds of jobs that are ahead, except those that the job can backfill.
@@ -52,21 +58,59 @@ impl BindingHolds {
                 && !held.hold.allows_backfill(now, stay)
                 && !makes_way_for(state, job, held)
         });
-        Self(holds.map(|held| Arc::clone(held.hold)).collect())
+        let mut found = Self::default();
+        for held in holds {
+            let list = if held.guards_data { &mut found.of_data } else { &mut found.of_queue };
+            list.push(Arc::clone(held.hold));
+        }
+        found
+    }
+
+    /// Finds the holds that a plan has to respect. The replacement of a service's instance passes those of the queue, and an instance
+    /// that returns to its data passes those that guard the data of others.
+    pub(crate) fn of_plan(state: &State, plan: &Plan) -> Self {
+        let Some(job) = state.job(&plan.job) else { return Self::default() };
+        let mut holds = Self::of(state, job, plan.priority, state.now);
+        if holds.is_empty() {
+            return holds;
+        }
+
+        let placements = || {
+            plan.placements
+                .iter()
+                .flat_map(|run| run.placements.iter().map(move |placement| (&run.group, placement)))
+        };
+        let instances = Instances::of(state, job);
+        if placements().any(|(group, placement)| instances.contains(group, placement.index)) {
+            holds.of_queue.clear();
+        }
+        let returns = |(group, placement): (&Name, &Placement)| {
+            let previous =
+                placement.rare.as_ref().and_then(|rare| state.alloc(rare.previous)).map(AsRef::as_ref);
+            let group = job.group(group).filter(|group| group.may_have_home());
+            group.and_then(|group| state.preferred_node(job, group, placement.index, previous))
+                == Some(placement.node)
+        };
+        let is_guarded = |node| holds.of_data.iter().any(|hold| hold.on(node).is_some());
+        if placements().filter(|(_, placement)| is_guarded(placement.node)).any(returns) {
+            holds.of_data.clear();
+        }
+        holds
     }
 
     pub(crate) const fn is_empty(&self) -> bool {
-        self.0.is_empty()
+        self.of_queue.is_empty() && self.of_data.is_empty()
     }
 
-    /// Returns the room on all nodes.
-    pub(crate) fn rooms(&self) -> impl Iterator<Item = &HeldRoom> {
-        self.0.iter().flat_map(|hold| &hold.nodes)
+    /// Returns the room on all nodes, each with whether it guards data.
+    pub(crate) fn rooms(&self) -> impl Iterator<Item = (&HeldRoom, bool)> {
+        let of_queue = self.of_queue.iter().flat_map(|hold| &hold.nodes).map(|room| (room, false));
+        of_queue.chain(self.of_data.iter().flat_map(|hold| &hold.nodes).map(|room| (room, true)))
     }
 
     /// Returns the room on one node.
     pub(crate) fn on(&self, node: NodeId) -> impl Iterator<Item = &HeldRoom> {
-        self.0.iter().filter_map(move |hold| hold.on(node))
+        self.of_queue.iter().chain(&self.of_data).filter_map(move |hold| hold.on(node))
     }
 }
 
@@ -83,6 +127,7 @@ fn makes_way_for(state: &State, job: &Job, held: &ActiveHold<'_>) -> bool {
 /// The part of a hold's room that is free.
 #[derive(Debug, Clone)]
 pub(crate) struct KeptFree {
+    pub(crate) guards_data: bool,
     ask: GroupAsk,
     assigned: Assigned,
 }
@@ -132,11 +177,12 @@ impl KeptFree {
             exclusive: has_hardware.then(|| Box::new(Exclusive { tasks: vec![task] })),
             memory_max: false,
         };
-        Some(Self { ask, assigned })
+        Some(Self { guards_data: false, ask, assigned })
     }
 
     pub(crate) const fn claim(&self) -> Claim<'_> {
-        Claim { id: HOLDER, ask: self.ask, group: None, assigned: &self.assigned, index: 0 }
+        let id = if self.guards_data { GUARD } else { HOLDER };
+        Claim { id, ask: self.ask, group: None, assigned: &self.assigned, index: 0 }
     }
 }
 
@@ -153,7 +199,7 @@ pub fn fits_without_holds(state: &State, job: &Job, group: &TaskGroup, node: Nod
         && GroupFilter::new(job, group).reason_alone(node, 0).is_none()
 }
 
-/// The instances that a service has had. Holds never keep those from being replaced; they only keep a service from growing.
+/// The instances that a service has had. Holds of the queue never keep those from being replaced; they only keep a service from growing.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Instances(BTreeSet<(Name, u32)>);
 

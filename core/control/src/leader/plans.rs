@@ -24,7 +24,7 @@ use crate::server::{Action, Proposal, ProposalOutcome};
 use crate::token::Token;
 use crate::turn::Turn;
 
-/// The feature level from which on servers respect the holds on quotas, and those for sticky disks while holds are off.
+/// The feature level from which on servers respect the holds on quotas, and those that guard data while holds are off.
 const FURTHER_HOLDS: u8 = 3;
 
 /// The order of the queue and the broker.

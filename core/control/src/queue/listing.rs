@@ -146,16 +146,15 @@ pub fn queues(state: &State, now: Timestamp) -> BTreeMap<Awaited<'_>, Vec<Waitin
         })
     });
 
-    // A job that waits for the node with its disk has a blocked evaluation too.
-    let restarting =
-        state.holds().filter(|held| !held.is_queued && !held.eval.is_poll()).map(|held| Waiting {
-            job: held.job,
-            eval: held.eval,
-            precedence: held.precedence,
-            hold: Some(held.hold),
-            quota_hold: None,
-            reason: WaitReason::Reschedule,
-        });
+    // A job that waits for the node with its data has a blocked evaluation too.
+    let restarting = state.holds().filter(|held| !held.is_queued && !held.guards_data).map(|held| Waiting {
+        job: held.job,
+        eval: held.eval,
+        precedence: held.precedence,
+        hold: Some(held.hold),
+        quota_hold: None,
+        reason: WaitReason::Reschedule,
+    });
 
     // A system job may have an evaluation for each node.
     let mut blocked: Vec<Waiting<'_>> = blocked.chain(restarting).collect();

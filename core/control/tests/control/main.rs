@@ -27,6 +27,7 @@ mod farm;
 mod full_nodes;
 mod gang_recovery;
 mod gangs;
+mod guarded_room;
 mod heartbeats;
 mod held_updates;
 mod holds;

@@ -1,14 +1,12 @@
 //! The reason that the queue gives for each job, and the remedies of `explain` beside holds.
 
 use control::queue::queues;
-use model::{Eval, EvalId, EvalTrigger, Job, Nanos, NetworkAsk, PortAsk};
+use model::{Eval, EvalId, EvalTrigger, Job, NetworkAsk, PortAsk};
 use scheduler::{Change, GroupExplained, Question, explain_group};
-use testkit::{big_node, with_gpus};
 
-use crate::farm::{Farm, as_service, cpu_only, gang, gpu_job, pinned, with_cpu};
+use crate::farm::{Farm, cpu_only, gang, gpu_job, pinned, with_cpu};
 use crate::gangs::preempting;
 use crate::quotas::{allow, hold};
-use crate::servers::{register, stop};
 
 fn reasons(farm: &Farm) -> String {
     let waiting = queues(&farm.cluster.state, farm.cluster.now).into_values().flatten();
@@ -132,33 +130,4 @@ fn a_sysbatch_job_waits_for_a_hold_until_that_ends() {
 
     farm.stop("large");
     farm.expect("busy sweep", "");
-}
-
-#[test]
-fn an_instance_waits_for_its_disk_and_keeps_the_room_even_with_holds_off() {
-    let database = |cards| {
-        let mut job = as_service(gpu_job("db", 1, cards));
-        job.task_groups[0].ephemeral_disk.get_or_insert_default().sticky = true;
-        job
-    };
-    let mut farm = Farm::new(&[4]);
-    farm.configure_queue(|queue| queue.holds = false);
-    farm.submit(database(1));
-    farm.submit(gpu_job("slow", 1, 2));
-    let home = farm.live("db")[0].node;
-    farm.add_node(with_gpus(big_node(2), 4));
-
-    // No client obeys yet, so `slow` is still stopping.
-    stop(&mut farm.cluster, "slow", 100);
-    register(&mut farm.cluster, database(4), 101);
-    register(&mut farm.cluster, pinned(gpu_job("late", 1, 1), 1), 102);
-    let explained = explain(&farm, "db");
-    assert_eq!((explained.awaited_home, explained.best), (Some(home), None));
-    assert!(farm.live("late").is_empty());
-
-    farm.obey();
-    farm.pass(Nanos::from_mins(1));
-    let live = farm.live("db");
-    assert_eq!(live.iter().map(|alloc| (alloc.node, alloc.job.version)).collect::<Vec<_>>(), [(home, 1)]);
-    assert_eq!(explain(&farm, "db").awaited_home, None);
 }

@@ -7,7 +7,7 @@ use model::{
     WaitReason,
 };
 use state::Snapshot;
-use state::storage::may_stand_for_instance;
+use state::storage::may_pass_data_on;
 
 use super::change::{Change, Resource};
 use super::needed::needed;
@@ -116,7 +116,7 @@ pub struct GroupExplained {
     pub changes: Vec<Change>,
     /// The dependencies that hold it back, whatever the nodes have.
     pub dependencies: Vec<UnmetDependency>,
-    /// The node on which an instance waits for room, because its sticky disk is there.
+    /// The node on which an instance waits for room, because its data is there.
     pub awaited_home: Option<NodeId>,
 }
 
@@ -166,7 +166,7 @@ pub fn explain_group(snapshot: &Snapshot, question: &Question<'_>) -> Option<Gro
         (metrics.obstacle, metrics.limit) = (gang.obstacle, gang.limit);
         metrics.quota_exhausted.clone_from(&gang.quota_exhausted);
     }
-    // No change to one node helps while a quota, a dependency, a disk, its gang or the queue holds the group back.
+    // No change to one node helps while a quota, a dependency, its data, its gang or the queue holds the group back.
     let is_held = metrics.obstacle.is_some() || !metrics.quota_exhausted.is_empty() || waits;
     let changes =
         if best.is_some() || placed_everywhere || is_held { Vec::new() } else { needed(&trial, &nodes) };
@@ -191,12 +191,12 @@ fn awaited_home(placer: &mut Placer<'_>, question: &Question<'_>, group: usize) 
     let (snapshot, job, key) = (placer.snapshot(), question.job, question.job.key());
     let task_group = &job.task_groups[group];
     let is_blocked = snapshot.open_evals_of_job(&key).any(|eval| eval.failed.contains_key(question.group));
-    if question.without.is_some() || !task_group.has_fixed_disk() || !is_blocked {
+    if question.without.is_some() || !task_group.has_local_data() || !is_blocked {
         return None;
     }
 
     let is_due = |alloc: &Alloc| {
-        may_stand_for_instance(alloc) && (alloc.is_terminal() || alloc.job.version < job.version)
+        may_pass_data_on(alloc, job) && (alloc.is_terminal() || alloc.job.version < job.version)
     };
     let of_group = snapshot.allocs_of_job(&key).filter(|alloc| *alloc.group == *question.group);
     of_group.filter(|alloc| i64::from(alloc.index) < task_group.count && is_due(alloc)).find_map(|alloc| {

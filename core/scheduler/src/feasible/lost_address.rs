@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 
 use model::{DEFAULT_NETWORK, Job, Node, NodeId, PortAsk, TaskGroup};
 use state::State;
-use state::storage::may_stand_for_instance;
+use state::storage::may_pass_data_on;
 
 use super::network::host_network;
 
@@ -34,7 +34,7 @@ impl LostAddressCheck {
         if !check.is_empty() {
             let key = job.key();
             let of_group = state.allocs_of_job(&key).filter(|alloc| *alloc.group == *group.name);
-            let homes = of_group.filter(|alloc| may_stand_for_instance(alloc)).filter_map(|alloc| {
+            let homes = of_group.filter(|alloc| may_pass_data_on(alloc, job)).filter_map(|alloc| {
                 let node = state.node(state.lineage(alloc.id).last()?.node)?;
                 check.lost_network(node).map(|_| (alloc.index, node.id))
             });

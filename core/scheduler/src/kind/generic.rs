@@ -116,7 +116,7 @@ fn plan(
         failures: BTreeMap::new(),
     };
     writer.write(&outcomes);
-    hold_homes(&scope, placer.awaited_homes(), &mut followups);
+    hold_homes(&scope, &builder.plan, placer.awaited_homes(), &mut followups);
 
     follow_own_stops(&scope, &mut builder.plan.stops, &mut followups);
     record_shortenings(&scope, &mut builder.plan.updates, &mut followups);

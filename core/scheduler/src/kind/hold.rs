@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use model::{ClientStatus, EvalStatus, HeldRoom, Hold, Nanos, QueueRole};
+use model::{ClientStatus, EvalStatus, HeldRoom, Hold, Nanos, Plan, QueueRole};
 
 use super::writer::gang_request;
 use crate::cluster::Cluster;
@@ -59,12 +59,21 @@ pub(super) fn next_hold(
     }))
 }
 
-/// Holds the room that instances wait for on the nodes with their disks, until an evaluation looks again. That wait can end without
+/// Holds the room that instances wait for on the nodes with their data, until an evaluation looks again. That wait can end without
 /// any room becoming free, as when the node fails.
-pub(super) fn hold_homes(scope: &Scope<'_>, nodes: Vec<HeldRoom>, followups: &mut Followups<'_>) {
-    const CAUSE: &str = "room on the node with a sticky disk";
+pub(super) fn hold_homes(
+    scope: &Scope<'_>,
+    plan: &Plan,
+    awaited: Vec<HeldRoom>,
+    followups: &mut Followups<'_>,
+) {
+    const CAUSE: &str = "room on the node with its data";
 
     let Scope { snapshot, eval, job, now, .. } = *scope;
+    let in_force = || snapshot.holds().find(|held| held.guards_data && held.eval.job == eval.job);
+    // An evaluation that yields has looked at no node.
+    let carried = (eval.role == Some(QueueRole::Yield)).then(in_force).flatten();
+    let nodes = carried.map_or(awaited, |held| held.hold.nodes.clone());
     if nodes.is_empty() {
         return;
     }
@@ -78,8 +87,10 @@ pub(super) fn hold_homes(scope: &Scope<'_>, nodes: Vec<HeldRoom>, followups: &mu
         nodes,
     };
 
-    let is_held = polls()
-        .any(|poll| poll.id != eval.id && poll.wait_until > now && poll.hold.as_deref() == Some(&hold));
+    // A placement ends the hold of an earlier poll.
+    let is_held = plan.placements.is_empty()
+        && in_force()
+            .is_some_and(|held| held.eval.id != eval.id && held.eval.wait_until > now && **held.hold == hold);
     if is_held || now >= hold.expires(snapshot.config.queue().hold_limit) {
         followups.wait_for(snapshot, now, CAUSE);
     } else {

@@ -31,7 +31,7 @@ impl Writer<'_, '_> {
             updates: outcome.destructive.iter().map(update).collect(),
             others: outcome.place.iter().collect(),
         };
-        if self.yields || !self.job.group(&outcome.group).is_some_and(TaskGroup::is_stateful) {
+        if self.yields || !self.job.group(&outcome.group).is_some_and(TaskGroup::may_have_home) {
             return unplaced;
         }
 

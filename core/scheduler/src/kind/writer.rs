@@ -390,9 +390,7 @@ pub(super) fn gang_request<'a>(snapshot: &State, start: &'a GangStart) -> GangRe
 /// Builds the request for a placement, with the nodes to prefer and to avoid.
 pub(super) fn request(snapshot: &State, job: &Job, group: usize, place: &PendingPlacement) -> Request {
     let previous = place.previous.as_deref();
-    let preferred = previous
-        .and_then(|previous| snapshot.rebalance_destination(previous.id))
-        .or_else(|| snapshot.data_node(job, &job.task_groups[group], place.index, previous));
+    let preferred = snapshot.preferred_node(job, &job.task_groups[group], place.index, previous);
     let mut request = Request { index: place.index, preferred, ..Request::default() };
     let Some(previous) = &place.previous else { return request };
     let mut penalty: BTreeSet<NodeId> = BTreeSet::new();

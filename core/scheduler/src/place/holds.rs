@@ -19,7 +19,7 @@ pub(super) struct Holds {
 }
 
 impl Holds {
-    /// Whether an allocation may take held room if there is no other.
+    /// Whether an allocation may take room that the queue holds if there is no other, or if its data is there.
     pub(super) fn exempt(&self, group: &str, index: u32) -> bool {
         self.instances.contains(group, index)
     }
@@ -36,14 +36,15 @@ impl Placer<'_> {
         let snapshot = self.snapshot();
         self.quota.respect_holds(job, self.eval.priority, now);
         let binding = BindingHolds::of(snapshot, job, self.eval.priority, now);
-        let rows = binding
-            .rooms()
-            .chain(further.rooms())
-            .filter_map(|room| Some((self.cluster.row(room.node)?, KeptFree::of(snapshot, room)?)));
+        let rows = binding.rooms().chain(further.rooms()).filter_map(|(room, guards_data)| {
+            let mut kept = KeptFree::of(snapshot, room)?;
+            kept.guards_data = guards_data;
+            Some((self.cluster.row(room.node)?, kept))
+        });
         let rows: Vec<_> = rows.collect();
         if !rows.is_empty() {
             self.holds = Holds { rows: rows.into(), instances: Arc::new(Instances::of(snapshot, job)) };
-            self.keep_free(true);
+            self.keep_free(true, |_| true);
         }
     }
 
@@ -57,11 +58,24 @@ impl Placer<'_> {
         self.holds.rows.iter().map(|(row, _)| *row).collect()
     }
 
-    /// Does something as if no room was held.
-    pub(super) fn without_holds<T>(&mut self, action: impl FnOnce(&mut Self) -> T) -> T {
-        self.keep_free(false);
+    /// Returns the rows on which a placement evicts nothing, since a holder counts on the room of those victims.
+    pub(super) fn spared_rows(&self, group: &str, request: &Request) -> BTreeSet<usize> {
+        if !self.holds.exempt(group, request.index) {
+            return self.held_rows();
+        }
+        let guarded = self.holds.rows.iter().filter(|(_, kept)| kept.guards_data).map(|(row, _)| *row);
+        guarded.filter(|row| Some(self.cluster.id(*row)) != request.preferred).collect()
+    }
+
+    /// Does something as if the holds for which `is_passed` is true did not exist.
+    pub(super) fn passing_holds<T>(
+        &mut self,
+        is_passed: impl Fn(&KeptFree) -> bool + Copy,
+        action: impl FnOnce(&mut Self) -> T,
+    ) -> T {
+        self.keep_free(false, is_passed);
         let result = action(self);
-        self.keep_free(true);
+        self.keep_free(true, is_passed);
         result
     }
 
@@ -72,7 +86,7 @@ impl Placer<'_> {
         }
 
         let mut copy = self.clone();
-        copy.keep_free(false);
+        copy.keep_free(false, |_| true);
         copy.holds = Holds::default();
         copy.quota.ignore_holds();
         Some(copy)
@@ -106,15 +120,18 @@ impl Placer<'_> {
     /// Whether a group that found no node would find one without the holds.
     fn is_kept_from_held_room(&mut self, job: &Arc<Job>, group: usize, index: u32) -> bool {
         let rows = Arc::clone(&self.holds.rows);
-        self.without_holds(|placer| {
-            let preempts = placer.preempts;
-            let (pass, cluster) = placer.pass(job, group, index);
-            let (request, held) =
-                (Request { index, ..Request::default() }, || rows.iter().map(|(row, _)| *row));
-            held().any(|row| pass.verdict(row) == Verdict::Open)
-                || (preempts
-                    && pass.select_preempting(cluster, &request, &Evicted::default(), held()).is_some())
-        })
+        self.passing_holds(
+            |_| true,
+            |placer| {
+                let preempts = placer.preempts;
+                let (pass, cluster) = placer.pass(job, group, index);
+                let (request, held) =
+                    (Request { index, ..Request::default() }, || rows.iter().map(|(row, _)| *row));
+                held().any(|row| pass.verdict(row) == Verdict::Open)
+                    || (preempts
+                        && pass.select_preempting(cluster, &request, &Evicted::default(), held()).is_some())
+            },
+        )
     }
 
     /// Frees the room of any job's allocation, as if it had ended.
@@ -134,8 +151,8 @@ impl Placer<'_> {
         }
     }
 
-    fn keep_free(&mut self, is_kept: bool) {
-        for (row, kept) in &*Arc::clone(&self.holds.rows) {
+    fn keep_free(&mut self, is_kept: bool, is_meant: impl Fn(&KeptFree) -> bool) {
+        for (row, kept) in Arc::clone(&self.holds.rows).iter().filter(|(_, kept)| is_meant(kept)) {
             if is_kept {
                 self.cluster.add(*row, &kept.claim());
             } else {

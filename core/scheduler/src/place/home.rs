@@ -20,15 +20,16 @@ impl Placer<'_> {
         request: &mut Request,
     ) -> Option<Placed> {
         let row = self.cluster.row(request.preferred?)?;
-        let passes_holds = self.holds.exempt(&job.task_groups[group].name, request.index);
-        let mut place = |placer: &mut Self| {
+        let is_exempt = self.holds.exempt(&job.task_groups[group].name, request.index);
+        let place = |placer: &mut Self| {
             let is_open = placer.pass(job, group, request.index).0.verdict(row) == Verdict::Open;
             if is_open { placer.try_place(job, group, request) } else { None }
         };
-        if passes_holds { self.without_holds(place) } else { place(self) }
+        // Two that wait for one node must not keep each other out.
+        self.passing_holds(|kept| is_exempt || kept.guards_data, place)
     }
 
-    /// Returns the failure of an instance that has to wait for the node with its disk, which is full but about to have room.
+    /// Returns the failure of an instance that has to wait for the node with its data, which is full but about to have room.
     pub(crate) fn wait_for_home(
         &mut self,
         job: &Arc<Job>,
@@ -52,7 +53,7 @@ impl Placer<'_> {
         is_full.then_some(row)
     }
 
-    /// Keeps the plan's other placements out of the room that an instance needs at its disk, and notes that room for a hold.
+    /// Keeps the plan's other placements out of the room that an instance needs at its data, and notes that room for a hold.
     pub(crate) fn keep_home(&mut self, job: &Job, group: usize, request: &Request) {
         let (group, index) = (&job.task_groups[group], request.index);
         let Some(row) = self.home(group, request) else { return };
@@ -82,7 +83,7 @@ impl Placer<'_> {
         self.awaited_homes.values().cloned().collect()
     }
 
-    /// Returns the row of a disk that cannot move, if allocations there are stopping and the instance fits beside those that stay.
+    /// Returns the row of data that cannot move, if allocations there are stopping and the instance fits beside those that stay.
     /// A plan in flight counts as such a change, since it may stop as much as it places.
     pub(crate) fn home_being_cleared(&self, job: &Job, group: usize, request: &Request) -> Option<usize> {
         let group = &job.task_groups[group];
@@ -96,7 +97,7 @@ impl Placer<'_> {
     }
 
     fn home(&self, group: &TaskGroup, request: &Request) -> Option<usize> {
-        self.cluster.row(request.preferred.filter(|_| group.has_fixed_disk())?)
+        self.cluster.row(request.preferred.filter(|_| group.has_local_data())?)
     }
 
     /// Returns the use of a row without an instance, the earlier versions of its job, and all that is stopping.

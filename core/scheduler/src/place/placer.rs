@@ -294,7 +294,10 @@ impl<'a> Placer<'a> {
         request.id = self.next_id();
         let mut placed = self.place_in_free_room(job, group, request);
         if placed.is_none() && self.holds.exempt(&job.task_groups[group].name, request.index) {
-            placed = self.without_holds(|placer| placer.place_in_free_room(job, group, request));
+            placed = self.passing_holds(
+                |kept| !kept.guards_data,
+                |placer| placer.place_in_free_room(job, group, request),
+            );
         }
         placed.or_else(|| {
             let chosen = self.preempt(job, group, request, None)?;
@@ -324,9 +327,7 @@ impl<'a> Placer<'a> {
             return None;
         }
         let evicted = std::mem::take(&mut self.evicted);
-        // The holder counts on the room of those victims.
-        let passes_holds = self.holds.exempt(&job.task_groups[group].name, request.index);
-        let held = if passes_holds { BTreeSet::new() } else { self.held_rows() };
+        let held = self.spared_rows(&job.task_groups[group].name, request);
         let (pass, cluster) = self.pass(job, group, request.index);
         let rows = only.map_or(0..cluster.len(), |row| row..row + 1).filter(|row| !held.contains(row));
         let chosen = pass.select_preempting(cluster, request, &evicted, rows);

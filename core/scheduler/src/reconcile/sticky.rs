@@ -20,26 +20,34 @@ use super::verdicts::only_scales;
 /// The most disks whose nodes a group's placements avoid. Each of them is scored anew for every placement.
 const MAX_RESERVED: usize = 256;
 
-/// The allocations of a group whose disks nobody has taken over, by index. None if the group's disks are not sticky.
-pub(crate) struct UnclaimedDisks(Option<BTreeMap<u32, Arc<Alloc>>>);
+/// The allocations of a group whose data nobody has taken over: a sticky disk, or else a host volume at a lost address.
+pub(crate) struct UnclaimedDisks {
+    by_index: BTreeMap<u32, Arc<Alloc>>,
+    is_sticky: bool,
+}
 
 impl UnclaimedDisks {
     pub(crate) fn find(scope: &Scope<'_>, group: Option<&TaskGroup>, allocs: &[Arc<Alloc>]) -> Self {
-        Self(group.and_then(TaskGroup::sticky_disk).map(|_| {
-            let holders = unclaimed_disks(scope.job, allocs.iter());
-            holders.into_iter().map(|alloc| (alloc.index, Arc::clone(alloc))).collect()
-        }))
+        let is_sticky = group.and_then(TaskGroup::sticky_disk).is_some();
+        let Some(group) = group.filter(|group| is_sticky || group.has_local_volume()) else {
+            return Self { by_index: BTreeMap::new(), is_sticky };
+        };
+        let holders = unclaimed_disks(scope.job, allocs.iter()).into_iter();
+        let holders = holders.filter(|alloc| is_sticky || scope.snapshot.stranded_on(group, alloc).is_some());
+        Self { by_index: holders.map(|alloc| (alloc.index, Arc::clone(alloc))).collect(), is_sticky }
     }
 
-    /// Makes each of them, or what the outcome itself stops, the predecessor of the new placement with its index.
+    /// Makes each of them, or a sticky disk that the outcome itself stops, the predecessor of the new placement with its index.
     pub(crate) fn assign(self, scope: &Scope<'_>, outcome: &mut GroupOutcome) {
-        let Some(mut holders) = self.0 else { return };
-        reserve_nodes(scope, outcome, &holders);
-        let stopped = outcome.stops.iter().map(|stop| &stop.alloc).filter(|alloc| !alloc.is_canary());
-        holders.extend(stopped.map(|alloc| (alloc.index, Arc::clone(alloc))));
+        let mut holders = self.by_index;
+        if self.is_sticky {
+            reserve_nodes(scope, outcome, &holders);
+            let stopped = outcome.stops.iter().map(|stop| &stop.alloc).filter(|alloc| !alloc.is_canary());
+            holders.extend(stopped.map(|alloc| (alloc.index, Arc::clone(alloc))));
 
-        detach_doubles(scope.job, outcome, |index| holders.contains_key(&index));
-        confirm_keepers(scope, outcome, &holders);
+            detach_doubles(scope.job, outcome, |index| holders.contains_key(&index));
+            confirm_keepers(scope, outcome, &holders);
+        }
         for previous in outcome.place.iter().filter_map(|place| place.previous.as_ref()) {
             if holders.get(&previous.index).is_some_and(|holder| holder.id == previous.id) {
                 holders.remove(&previous.index);

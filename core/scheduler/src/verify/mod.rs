@@ -15,7 +15,7 @@ use self::prefetch::{AHEAD, prefetch};
 use crate::cluster::{asks_exclusive, asks_own_volume};
 use crate::evicted_gangs::evict_whole_gangs;
 use crate::feasible::{DistinctHosts, DistinctProperty, GroupFilter, Mounts, in_scope};
-use crate::held_room::{BindingHolds, Instances, KeptFree};
+use crate::held_room::{BindingHolds, KeptFree};
 use crate::lazy_use::LazyUse;
 use crate::quota::QuotaLedger;
 use crate::shared_ports::SharedPorts;
@@ -225,7 +225,7 @@ impl<'a> Verifier<'a> {
             used: BTreeMap::new(),
             own_volumes,
             quota,
-            holds: binding_holds(state, plan),
+            holds: BindingHolds::of_plan(state, plan),
             csi,
             shared_ports: None,
         }
@@ -430,21 +430,6 @@ impl<'a> Verifier<'a> {
             used
         })
     }
-}
-
-/// Returns the holds that a plan has to respect; none if it replaces an instance of a service.
-fn binding_holds(state: &State, plan: &Plan) -> BindingHolds {
-    let Some(job) = state.job(&plan.job) else { return BindingHolds::default() };
-    let holds = BindingHolds::of(state, job, plan.priority, state.now);
-    if holds.is_empty() {
-        return holds;
-    }
-
-    let instances = Instances::of(state, job);
-    let replaces = |run: &model::PlacementRun| {
-        run.placements.iter().any(|placement| instances.contains(&run.group, placement.index))
-    };
-    if plan.placements.iter().any(replaces) { BindingHolds::default() } else { holds }
 }
 
 /// A placement with what its group asks for.

@@ -142,3 +142,35 @@ fn a_group_does_not_take_over_the_right_to_a_lost_address_from_one_like_it() {
     placed.sort_unstable();
     assert_eq!(placed, ["a", "b", "b", "b"], "{decided}");
 }
+
+#[test]
+fn an_instance_that_starts_empty_anyway_avoids_a_lost_address() {
+    let group =
+        json!({ "EphemeralDisk": { "Sticky": true }, "Networks": [{ "DynamicPorts": [{ "Label": "p" }] }] });
+    let job = json!({ "Affinities": prefers_a(), "Group": group });
+    let decided = decisions(&format!(
+        "node a class=a lost=10.0.0.1\nnode b\njob db service {job}
+         alloc db 0 a complete desired=stop unneeded\neval db job-register"
+    ));
+    assert_eq!(nodes(&decided), ["b"], "{decided}");
+}
+
+#[test]
+fn a_new_address_does_not_move_an_instance_to_another_host_volume() {
+    let group = json!({
+        "Volumes": { "d": { "Name": "d", "Type": "host", "Source": "data" } },
+        "Networks": [{ "DynamicPorts": [{ "Label": "p" }] }],
+    });
+    let job = json!({ "Affinities": prefers_a(), "Group": group });
+
+    // The second has been stopped by an evaluation that could not place its replacement yet.
+    for alloc in ["running migrate", "complete desired=stop"] {
+        for (address, expected) in [("ip=10.0.0.2", "b"), ("lost=10.0.0.1", "b"), ("", "a")] {
+            let decided = decisions(&format!(
+                "node a class=a volume.data=rw\nnode b volume.data=rw {address}\njob db service {job}
+                 alloc db 0 b {alloc} port=80\neval db alloc-stop"
+            ));
+            assert_eq!(nodes(&decided), [expected], "{alloc} {address}: {decided}");
+        }
+    }
+}

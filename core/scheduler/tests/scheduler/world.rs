@@ -171,7 +171,7 @@ impl World {
             index: number.parse().unwrap(),
             assigned: assigned(words),
             desired: words.get("desired").map_or(DesiredStatus::Run, |word| word.parse().unwrap()),
-            reason: StopReason::None,
+            reason: if words.plain.contains(&"unneeded") { StopReason::NotNeeded } else { StopReason::None },
             client: client.parse().unwrap(),
             client_description: Name::from(""),
             tasks: Arc::default(),

@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use model::{Alloc, ClientStatus, DesiredStatus, Job, StopReason, Timestamp};
+use model::{Alloc, ClientStatus, DesiredStatus, Job, StopReason, TaskGroup, Timestamp};
 
 /// Returns those of a service's or batch job's allocations whose disks go to the next allocation of the same instance.
 pub fn unclaimed_disks<'a, I: Iterator<Item = &'a Arc<Alloc>>>(job: &Job, allocs: I) -> Vec<&'a Arc<Alloc>> {
@@ -58,14 +58,18 @@ fn has_outlived_canaries(alloc: &Alloc, allocs: &[&Arc<Alloc>]) -> bool {
 
 /// The part of [`unclaimed_disks`] that needs no look at other allocations.
 pub(super) fn may_be_unclaimed(alloc: &Alloc) -> bool {
-    may_stand_for_instance(alloc) && was_interrupted(alloc)
+    // One that was kept at its client's return still names the replacement that it had meanwhile.
+    (alloc.next.is_none() || reconnected_at(alloc).is_some()) && was_interrupted(alloc)
 }
 
-/// Whether an allocation can be the one whose data its instance goes on with.
+/// Whether the next allocation of an instance of `job` may go on with the data of this one.
 #[must_use]
-pub fn may_stand_for_instance(alloc: &Alloc) -> bool {
-    // One that was kept at its client's return still names the replacement that it had meanwhile.
-    alloc.next.is_none() || !alloc.is_terminal() || reconnected_at(alloc).is_some()
+pub fn may_pass_data_on(alloc: &Alloc, job: &Job) -> bool {
+    // Unlike a disk, a volume outlasts a stop and a purge.
+    let has_left_volume =
+        || alloc.next.is_none() && alloc.task_group().is_some_and(TaskGroup::has_local_volume);
+    let has_disk = !alloc.is_terminal() || may_be_unclaimed(alloc);
+    (alloc.job.create_index == job.create_index && has_disk) || has_left_volume()
 }
 
 /// Orders the allocations of an instance by when each last became the one that stands for it.

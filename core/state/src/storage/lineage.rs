@@ -6,7 +6,7 @@
 use std::iter::successors;
 use std::sync::Arc;
 
-use model::{Alloc, AllocId, Job, LifecycleHook, NodeId, TaskGroup, TaskState};
+use model::{Alloc, AllocId, AssignedPort, Job, LifecycleHook, NodeId, TaskGroup, TaskState};
 
 use super::VolumeOwners;
 use crate::State;
@@ -31,6 +31,19 @@ impl State {
                 .any(|earlier| !earlier.is_terminal() && was_unknown(earlier).is_some())
     }
 
+    /// Returns the node that the next allocation of an instance takes if it can.
+    #[must_use]
+    pub fn preferred_node(
+        &self,
+        job: &Job,
+        group: &TaskGroup,
+        index: u32,
+        previous: Option<&Alloc>,
+    ) -> Option<NodeId> {
+        let destination = previous.and_then(|previous| self.rebalance_destination(previous.id));
+        destination.or_else(|| self.data_node(job, group, index, previous))
+    }
+
     /// Returns the node with the data of an instance, whose next allocation replaces `previous`.
     #[must_use]
     pub fn data_node(
@@ -40,18 +53,30 @@ impl State {
         index: u32,
         previous: Option<&Alloc>,
     ) -> Option<NodeId> {
-        let mut volumes = group.sticky_volumes();
-        volumes.find_map(|request| VolumeOwners::of(self, job, &group.name, request).home(index)).or_else(
-            || {
-                let (disk, previous) = group.sticky_disk().zip(previous)?;
-                // A disk that cannot move is where the group last ran.
-                if disk.migrate {
-                    Some(previous.node)
-                } else {
-                    self.lineage(previous.id).last().map(|alloc| alloc.node)
-                }
-            },
-        )
+        let of_volume = |request| VolumeOwners::of(self, job, &group.name, request).home(index);
+        let of_disk = || {
+            let (disk, previous) = group.sticky_disk().zip(previous)?;
+            // A disk that cannot move is where the group last ran.
+            if disk.migrate {
+                Some(previous.node)
+            } else {
+                self.lineage(previous.id).last().map(|alloc| alloc.node)
+            }
+        };
+        let known = group.sticky_volumes().find_map(of_volume).or_else(of_disk);
+        known.or_else(|| self.stranded_on(group, previous?))
+    }
+
+    /// Returns the node on which an instance that writes to a host volume has lost its address. That alone must not move it to
+    /// another volume of the same name.
+    #[must_use]
+    pub fn stranded_on(&self, group: &TaskGroup, previous: &Alloc) -> Option<NodeId> {
+        let last = self.lineage(previous.id).last().filter(|_| group.has_local_volume())?;
+        let node = self.node(last.node)?;
+        let is_gone = |port: &AssignedPort| {
+            node.has_lost(&port.host_ip) || node.addresses_in(port.network()).all(|ip| *ip != port.host_ip)
+        };
+        last.assigned.ports.iter().any(is_gone).then_some(node.id)
     }
 
     /// Returns the allocations that replace `alloc`, oldest first, for as long as they have not started.

@@ -14,7 +14,7 @@ mod volumes;
 
 pub use absence::{DiskOutlook, longest_wait_for_disk};
 pub use csi_queue::CsiQueue;
-pub use disks::{may_stand_for_instance, took_over_at, unclaimed_disks};
+pub use disks::{may_pass_data_on, took_over_at, unclaimed_disks};
 pub use lineage::{MAX_CHAIN, states_before_stop};
 pub use own_stop::OwnStopWait;
 pub use retention::Retention;

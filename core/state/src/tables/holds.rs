@@ -12,7 +12,7 @@ use crate::columns::Room;
 pub struct ActiveHold<'a> {
     /// The job that it is for.
     pub job: &'a Arc<Job>,
-    /// That job's place in the queue.
+    /// That job's place in the queue; the first if the hold guards data.
     pub precedence: Precedence,
     /// The room.
     pub hold: &'a Arc<Hold>,
@@ -20,6 +20,8 @@ pub struct ActiveHold<'a> {
     pub eval: &'a Eval,
     /// False for a gang that keeps its room until it is rescheduled.
     pub is_queued: bool,
+    /// Whether it is for an instance that waits for the node with its data.
+    pub guards_data: bool,
 }
 
 /// A hold on a quota that is in force.
@@ -56,21 +58,40 @@ impl State {
 
     /// Returns the holds that are in force. One for an earlier version of its job is not.
     ///
-    /// That of a poll protects a sticky disk, so it does not depend on the settings of the queue.
+    /// That of a poll guards data instead. It lasts as long as its job waits, whatever the version and the settings of the queue.
     pub fn holds(&self) -> impl Iterator<Item = ActiveHold<'_>> {
         self.holding_evals.iter().filter_map(|id| {
-            let eval = self.eval(*id).filter(|eval| self.config.queue().holds || eval.is_poll())?;
+            let eval = self.eval(*id)?;
             let (job, hold) =
                 (self.job(&eval.job)?, eval.hold.as_ref().filter(|hold| !hold.nodes.is_empty())?);
-            let precedence = Precedence::of(job, eval.priority);
-            (hold.job_modify_index == job.job_modify_index && !job.stop).then_some(ActiveHold {
+            let guards_data = eval.is_poll() && eval.status != EvalStatus::Blocked;
+            let (is_in_force, precedence) = if guards_data {
+                (self.still_waits(eval, hold), Precedence::FIRST)
+            } else {
+                let is_current = hold.job_modify_index == job.job_modify_index;
+                (is_current && self.config.queue().holds, Precedence::of(job, eval.priority))
+            };
+            (is_in_force && !job.stop).then_some(ActiveHold {
                 job,
                 precedence,
                 hold,
                 eval,
                 is_queued: eval.status == EvalStatus::Blocked,
+                guards_data,
             })
         })
+    }
+
+    /// Whether the wait that a poll holds room for goes on, and no later poll has taken it over.
+    fn still_waits(&self, poll: &Eval, hold: &Hold) -> bool {
+        let open = || self.open_evals_of_job(&poll.job);
+        let is_later = |other: &Arc<Eval>| {
+            other.is_poll() && other.hold.is_some() && other.create_index > poll.create_index
+        };
+        let mut there = hold.nodes.iter().flat_map(|room| self.allocs_on_node(room.node));
+        open().any(|eval| eval.wait_until.is_never())
+            && !open().any(is_later)
+            && !there.any(|alloc| alloc.create_index > poll.create_index && alloc.job_key() == poll.job)
     }
 
     /// Returns the CPU, memory, disk and bandwidth of held room beyond what the allocations that it awaits will return.

@@ -54,7 +54,7 @@ pub fn group_explained(
     let mut metric = metric_view(&group.pass);
     if let Some(node) = group.awaited_home {
         metric.obstacle = format!(
-            "its sticky disk is on {}, which is full until allocations there have stopped",
+            "its data is on {}, which is full until allocations there have stopped",
             name_of(state, node)
         );
     }

@@ -1,0 +1,95 @@
+//! The room of an instance that waits for the node with its data, in a cluster whose holds are off.
+
+use control::explain::{Subject, explain};
+use model::{ClientStatus, Job, Nanos, NodeId};
+use testkit::{big_node, with_gpus};
+
+use crate::farm::{Farm, as_service, cpu_only, gpu_job, pinned};
+use crate::servers::{register, stop};
+
+fn database(cards: u64) -> Job {
+    let mut job = as_service(gpu_job("db", 1, cards));
+    job.task_groups[0].ephemeral_disk.get_or_insert_default().sticky = true;
+    job
+}
+
+/// The first of two nodes has five cards: `db` has one, `slow` two, and `web` none.
+fn crowded() -> (Farm, NodeId) {
+    let mut farm = Farm::new(&[5]);
+    farm.configure_queue(|queue| queue.holds = false);
+    farm.submit(database(1));
+    farm.submit(gpu_job("slow", 1, 2));
+    farm.submit(pinned(as_service(cpu_only("web", 1)), 1));
+    let home = farm.live("db")[0].node;
+    farm.add_node(with_gpus(big_node(2), 5));
+    (farm, home)
+}
+
+/// Has `db` grow to the whole node while `slow` is stopping, since no client obeys yet.
+fn begin_wait(farm: &mut Farm) {
+    stop(&mut farm.cluster, "slow", 100);
+    register(&mut farm.cluster, database(5), 101);
+}
+
+#[track_caller]
+fn assert_returns(farm: &mut Farm, home: NodeId) {
+    farm.obey();
+    farm.pass(Nanos::from_mins(1));
+    let live = farm.live("db");
+    assert_eq!(live.iter().map(|alloc| alloc.node).collect::<Vec<_>>(), [home]);
+    assert!(live[0].job.version > 0);
+}
+
+#[test]
+fn no_later_work_takes_it() {
+    let late = pinned(gpu_job("late", 1, 1), 1);
+    let grown = Job { priority: 10, ..pinned(as_service(gpu_job("web", 1, 1)), 1) };
+    for rival in [late.clone(), Job { priority: 90, ..late }, grown] {
+        let (mut farm, home) = crowded();
+        begin_wait(&mut farm);
+        register(&mut farm.cluster, rival, 102);
+        assert_returns(&mut farm, home);
+    }
+}
+
+#[test]
+fn no_job_that_has_waited_longer_takes_it() {
+    let (mut farm, home) = crowded();
+    farm.submit(pinned(gpu_job("old", 1, 3), 1));
+    begin_wait(&mut farm);
+    assert_returns(&mut farm, home);
+}
+
+#[test]
+fn it_outlasts_a_new_version() {
+    let (mut farm, home) = crowded();
+    begin_wait(&mut farm);
+    register(&mut farm.cluster, pinned(gpu_job("late", 1, 1), 1), 102);
+    register(&mut farm.cluster, Job { priority: 51, ..database(5) }, 103);
+    assert_returns(&mut farm, home);
+}
+
+#[test]
+fn the_wait_is_explained_and_its_hold_ends_with_it() {
+    let (mut farm, home) = crowded();
+    let slow = farm.live("slow");
+    let awaited = |farm: &Farm| {
+        let answer = explain(&farm.cluster.state, &Subject::Job(database(1).key()), None).unwrap();
+        answer.groups[0].explained.awaited_home
+    };
+    begin_wait(&mut farm);
+    assert_eq!((awaited(&farm), farm.cluster.state.holds().count()), (Some(home), 1));
+
+    farm.end(&slow, ClientStatus::Complete);
+    assert_eq!((awaited(&farm), farm.cluster.state.holds().count()), (None, 0));
+}
+
+#[test]
+fn a_replacement_that_passes_a_hold_of_the_queue_leaves_it_alone() {
+    let (mut farm, home) = crowded();
+    farm.configure_queue(|queue| queue.holds = true);
+    farm.submit(pinned(gpu_job("old", 1, 4), 1));
+    begin_wait(&mut farm);
+    register(&mut farm.cluster, pinned(as_service(gpu_job("web", 1, 1)), 1), 102);
+    assert_returns(&mut farm, home);
+}
