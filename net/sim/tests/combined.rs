@@ -182,8 +182,8 @@ fn a_rolling_restart_of_a_system_job_waits_through_an_automatic_revert() {
 }
 
 #[test]
-fn a_move_under_a_failed_deployment_may_wait_for_a_client_that_is_down() {
-    for seed in [1_300_821, 1_300_888] {
+fn a_move_under_a_failed_deployment_may_wait_for_its_client() {
+    for seed in [1_300_821, 1_300_888, 1_321_602, 1_322_050] {
         assert_eq!(run(seed, Clocks::Right, false).violation, None, "{seed}");
     }
 }

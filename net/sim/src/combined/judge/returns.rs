@@ -2,7 +2,7 @@
 //!
 //! This is judged at each decision, since the operator replaces failed versions before the world comes to rest.
 
-use model::{Alloc, DeploymentStatus, JobKind, StopReason};
+use model::{Alloc, DeploymentStatus, JobKind, StopReason, TaskGroup};
 
 use super::Verdict;
 use crate::combined::servers::Decision;
@@ -34,12 +34,16 @@ pub(super) fn check(decision: &Decision) -> Verdict {
             && namesakes.all(|other| other.desired.is_terminal() && other.create_index < alloc.create_index)
     };
     let waits = !outcome.eval.failed.is_empty() || state.nodes().any(|node| node.awaited);
+    let awaits_client = |alloc: &Alloc| {
+        let stops_itself = alloc.task_group().and_then(TaskGroup::stop_on_client_after).is_some();
+        (stops_itself && !alloc.client_terminal()) || state.awaits_disk_of(*date, alloc)
+    };
     for alloc in state.allocs_of_job(key).filter(|alloc| moves(alloc) && stands_for_instance(alloc)) {
         match plan.placements.iter().find(|run| run.placements.iter().any(|new| new.index == alloc.index)) {
             Some(run) if run.job_version < alloc.job.version => {
                 return Err(format!("downgrade: {} returns as version {}", alloc.name(), run.job_version));
             }
-            None if !waits && !state.awaits_disk_of(*date, alloc) => {
+            None if !waits && !awaits_client(alloc) => {
                 return Err(format!("no progress: {} is neither moved nor queued", alloc.name()));
             }
             Some(_) | None => {}
