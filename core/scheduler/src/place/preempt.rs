@@ -4,6 +4,8 @@
 //! equals the one whose size is closest to what is still needed. Afterwards those
 //! that turn out not to be needed are spared. A member of a gang costs as much as all of them, and between equal choices the
 //! youngest job goes.
+//!
+//! A victim that is stopping anyway has no importance. The bounds do not know that, so they may pass over a node that it makes the best.
 
 use std::cmp::{Ordering, Reverse};
 use std::collections::{BTreeMap, BTreeSet};
@@ -92,7 +94,7 @@ pub(crate) struct PreemptingSelection {
 
 /// A way to make room on one row.
 struct Eviction {
-    /// The priority of the most important victim.
+    /// The priority of the most important victim that would otherwise go on.
     highest: i64,
     key: Key,
     terms: Terms,
@@ -124,7 +126,7 @@ impl GroupPass {
                 return None;
             }
             let candidates = self.candidates(cluster, row, evicted);
-            let (victims, after) = self.victims(cluster, row, request, evicted, candidates)?;
+            let (victims, after) = self.victims(cluster, row, request, evicted, &candidates)?;
             let priorities = evicted.priorities(&victims);
             let terms = self.preempting_terms(cluster, row, &after, request, &priorities);
             let key = Key {
@@ -132,7 +134,7 @@ impl GroupPass {
                 tie: self.preemption_tie(cluster, row, after.used),
                 row: index(row),
             };
-            Some(Box::new(Eviction { highest: highest_priority(&victims), key, terms, victims, after }))
+            Some(Box::new(Eviction { highest: highest_loss(&victims), key, terms, victims, after }))
         };
 
         // Branch and bound, in batches that double in size.
@@ -204,16 +206,28 @@ impl GroupPass {
         row: usize,
         request: &Request,
         evicted: &Evicted,
-        mut candidates: Vec<Arc<Alloc>>,
+        all: &[Arc<Alloc>],
     ) -> Option<(Vec<Arc<Alloc>>, After)> {
-        let mut best = None;
+        let (mut best, mut candidates) = (None, all.to_vec());
         // Each kind of resource is freed greedily, so several less important allocations may do instead of one.
         while let Some((victims, after)) = self.victims_among(cluster, row, request, evicted, &candidates) {
             let highest = highest_priority(&victims);
             candidates.retain(|alloc| alloc.job.priority < highest);
             best = Some((victims, after));
         }
-        best
+
+        // So may those that are stopping anyway, together with less important ones.
+        let mut best = best?;
+        let highest = highest_priority(&best.0);
+        let is_free = |alloc: &Alloc| is_leaving(alloc) && alloc.job.priority <= highest;
+        while all.iter().any(|alloc| is_free(alloc)) && !best.0.iter().all(|victim| is_leaving(victim)) {
+            let loss = highest_loss(&best.0);
+            let cheaper: Vec<_> =
+                all.iter().filter(|alloc| is_free(alloc) || alloc.job.priority < loss).cloned().collect();
+            let Some(found) = self.victims_among(cluster, row, request, evicted, &cheaper) else { break };
+            best = found;
+        }
+        Some(best)
     }
 
     fn victims_among(
@@ -338,6 +352,21 @@ impl GroupPass {
 
 fn highest_priority(victims: &[Arc<Alloc>]) -> i64 {
     victims.iter().map(|alloc| alloc.job.priority).max().unwrap_or(i64::MIN)
+}
+
+/// Returns the highest priority of the victims that would otherwise go on.
+fn highest_loss(victims: &[Arc<Alloc>]) -> i64 {
+    victims
+        .iter()
+        .filter(|alloc| !is_leaving(alloc))
+        .map(|alloc| alloc.job.priority)
+        .max()
+        .unwrap_or(i64::MIN)
+}
+
+/// Whether evicting an allocation ends nothing that would go on. The member of a gang takes the others with it.
+fn is_leaving(alloc: &Alloc) -> bool {
+    alloc.desired.is_terminal() && alloc.gang().is_none()
 }
 
 fn priority(alloc: &Alloc) -> i32 {

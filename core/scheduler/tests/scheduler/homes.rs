@@ -141,3 +141,21 @@ fn the_awaited_room_is_kept_from_the_job_and_held_against_others() {
         assert_eq!(hold.on(node_id("a")).map(|room| (room.memory_mb, room.awaited.len())), Some((700, 2)));
     }
 }
+
+#[test]
+fn a_preemption_takes_filler_and_what_is_stopping_before_an_instance_that_has_returned() {
+    let preempts = json!({ "PreemptionConfig": { "ServiceSchedulerEnabled": true } });
+    let world = World::parse(&format!(
+        "config {preempts}\nnode a mem=1000
+         job db service mem=200\nalloc db 0 a running desired=stop id=old\nversion db mem=600\nalloc db 0 a pending
+         job fill service mem=280 {}\nalloc fill 0 a running
+         job urgent service mem=250 {}\neval urgent job-register",
+        json!({ "Priority": 10 }),
+        json!({ "Priority": 90 }),
+    ));
+    let outcome = run(&world, None);
+    let mut victims: Vec<&str> =
+        outcome.plan.preemptions.iter().map(|victim| &*world.allocs[&victim.id]).collect();
+    victims.sort_unstable();
+    assert_eq!(victims, ["db/old", "fill/0"]);
+}
