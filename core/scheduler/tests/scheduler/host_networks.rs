@@ -163,6 +163,12 @@ fn a_new_address_does_not_move_an_instance_to_another_host_volume() {
     });
     let job = json!({ "Affinities": prefers_a(), "Group": group });
 
+    let failed = decisions(&format!(
+        "node a class=a volume.data=rw\nnode b volume.data=rw lost=10.0.0.1\njob db service {job}
+         alloc db 0 b failed force port=80\neval db alloc-failure"
+    ));
+    assert_eq!(nodes(&failed), ["a"], "{failed}");
+
     // The second has been stopped by an evaluation that could not place its replacement yet.
     for alloc in ["running migrate", "complete desired=stop"] {
         for (address, expected) in [("ip=10.0.0.2", "b"), ("lost=10.0.0.1", "b"), ("", "a")] {

@@ -6,7 +6,7 @@
 use std::iter::successors;
 use std::sync::Arc;
 
-use model::{Alloc, AllocId, AssignedPort, Job, LifecycleHook, NodeId, TaskGroup, TaskState};
+use model::{Alloc, AllocId, AssignedPort, ClientStatus, Job, LifecycleHook, NodeId, TaskGroup, TaskState};
 
 use super::VolumeOwners;
 use crate::State;
@@ -68,10 +68,13 @@ impl State {
     }
 
     /// Returns the node on which an instance that writes to a host volume has lost its address. That alone must not move it to
-    /// another volume of the same name.
+    /// another volume of the same name, whereas a failure does.
     #[must_use]
     pub fn stranded_on(&self, group: &TaskGroup, previous: &Alloc) -> Option<NodeId> {
-        let last = self.lineage(previous.id).last().filter(|_| group.has_local_volume())?;
+        let last = self
+            .lineage(previous.id)
+            .last()
+            .filter(|last| group.has_local_volume() && last.client != ClientStatus::Failed)?;
         let node = self.node(last.node)?;
         let is_gone = |port: &AssignedPort| {
             node.has_lost(&port.host_ip) || node.addresses_in(port.network()).all(|ip| *ip != port.host_ip)
