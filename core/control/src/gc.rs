@@ -284,7 +284,11 @@ fn old_alloc(state: &State, alloc: &Alloc, now: Timestamp, retention: Nanos) -> 
         && alloc.next.is_none()
         && !alloc.desired.is_terminal()
         && state.job(&alloc.job_key()).is_some_and(|job| !job.stopped());
-    let is_old = alloc.is_terminal() && !moves && now.since(alloc.modify_time) >= retention;
+    // One that still runs could be lost, and begin a wait, before the batch is committed.
+    let is_old = alloc.is_terminal()
+        && state.is_released(alloc)
+        && !moves
+        && now.since(alloc.modify_time) >= retention;
     is_old && !awaits_room(state, alloc) && !records_wait(state, alloc)
 }
 

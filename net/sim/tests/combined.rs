@@ -182,6 +182,11 @@ fn a_rolling_restart_of_a_system_job_waits_through_an_automatic_revert() {
 }
 
 #[test]
+fn collection_chooses_no_allocation_that_is_still_stopping() {
+    assert_eq!(run(1_340_115, Clocks::Right, false).violation, None);
+}
+
+#[test]
 fn a_move_under_a_failed_deployment_may_wait_for_its_client() {
     for seed in [1_300_821, 1_300_888, 1_321_602, 1_322_050] {
         assert_eq!(run(seed, Clocks::Right, false).violation, None, "{seed}");
