@@ -11,7 +11,9 @@ use std::cmp::{Ordering, Reverse};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::{Alloc, AllocId, JobKey, JobKind, Name, NodeId, NodeScore, SchedulerConfig, ScorePart};
+use model::{
+    Alloc, AllocId, JobKey, JobKind, Name, NodeId, NodeScore, SchedulerConfig, ScorePart, StopReason,
+};
 
 use super::group_pass::GroupPass;
 use super::holders::{by_numa_node, dearness, free_bandwidth, free_devices};
@@ -364,9 +366,10 @@ fn highest_loss(victims: &[Arc<Alloc>]) -> i64 {
         .unwrap_or(i64::MIN)
 }
 
-/// Whether evicting an allocation ends nothing that would go on. The member of a gang takes the others with it.
+/// Whether evicting an allocation costs nothing. The member of a gang takes the others with it, and an evicted double looks like the
+/// holder of its instance's disk.
 fn is_leaving(alloc: &Alloc) -> bool {
-    alloc.desired.is_terminal() && alloc.gang().is_none()
+    alloc.desired.is_terminal() && alloc.gang().is_none() && alloc.reason != StopReason::Reconnected
 }
 
 fn priority(alloc: &Alloc) -> i32 {
