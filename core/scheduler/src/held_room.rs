@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use model::{
     AllocId, Assigned, AssignedDevice, AssignedTask, Exclusive, GroupAsk, HeldRoom, Hold, Job, JobKind, Name,
-    NodeId, Placement, Plan, Precedence, Share, StopReason, TaskGroup, Timestamp,
+    NodeId, Placement, PlacementRun, Plan, Precedence, Share, StopReason, TaskGroup, Timestamp,
 };
 use state::State;
 use state::tables::ActiveHold;
@@ -78,16 +78,17 @@ impl BindingHolds {
         let placements = || {
             plan.placements
                 .iter()
-                .flat_map(|run| run.placements.iter().map(move |placement| (&run.group, placement)))
+                .flat_map(|run| run.placements.iter().map(move |placement| (run, placement)))
         };
         let instances = Instances::of(state, job);
-        if placements().any(|(group, placement)| instances.contains(group, placement.index)) {
+        if placements().any(|(run, placement)| instances.contains(&run.group, placement.index)) {
             holds.of_queue.clear();
         }
-        let returns = |(group, placement): (&Name, &Placement)| {
+        let returns = |(run, placement): (&PlacementRun, &Placement)| {
             let previous =
                 placement.rare.as_ref().and_then(|rare| state.alloc(rare.previous)).map(AsRef::as_ref);
-            let group = job.group(group).filter(|group| group.may_have_home());
+            let job = state.job_version(&plan.job, run.job_version).unwrap_or(job);
+            let group = job.group(&run.group).filter(|group| group.may_have_home());
             group.and_then(|group| state.preferred_node(job, group, placement.index, previous))
                 == Some(placement.node)
         };
