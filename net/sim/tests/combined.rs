@@ -187,6 +187,11 @@ fn collection_chooses_no_allocation_that_is_still_stopping() {
 }
 
 #[test]
+fn a_replacement_runs_on_through_a_restore_from_before_its_predecessor_reported() {
+    assert_eq!(run(1_350_164, Clocks::Right, false).violation, None);
+}
+
+#[test]
 fn a_move_under_a_failed_deployment_may_wait_for_its_client() {
     for seed in [1_300_821, 1_300_888, 1_321_602, 1_322_050] {
         assert_eq!(run(seed, Clocks::Right, false).violation, None, "{seed}");

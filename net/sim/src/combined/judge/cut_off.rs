@@ -20,6 +20,13 @@ impl Losses {
             let mut hosts = scene.hosts.iter().filter(|host| host.node.id == heir.node);
             hosts.any(|host| host.running(scene.now).any(|(id, _)| id == heir.id))
         };
+        // A restore can make the servers forget a reported end, but does not undo it.
+        for (id, until) in &mut self.0 {
+            let client = scene.state.alloc(*id).map(|alloc| alloc.client);
+            if matches!(client, Some(ClientStatus::Complete | ClientStatus::Failed)) {
+                *until = scene.now.min(*until);
+            }
+        }
         for alloc in scene.state.allocs().filter(|alloc| alloc.client == ClientStatus::Lost) {
             let Some(span) = alloc.task_group().and_then(|group| group.stop_on_client_after()) else {
                 continue;
