@@ -30,6 +30,8 @@ pub(crate) struct BindingHolds {
     of_queue: Vec<Arc<Hold>>,
     /// Those of instances that wait for the node with their data.
     of_data: Vec<Arc<Hold>>,
+    /// The nodes on which those do not bind a plan, since all that it places there returns to its own data.
+    homes: BTreeSet<NodeId>,
 }
 
 impl BindingHolds {
@@ -67,7 +69,7 @@ impl BindingHolds {
     }
 
     /// Finds the holds that a plan has to respect. The replacement of a service's instance passes those of the queue, and an instance
-    /// that returns to its data passes those that guard the data of others.
+    /// that returns to its data passes those that guard the data of others on that node.
     pub(crate) fn of_plan(state: &State, plan: &Plan) -> Self {
         let Some(job) = state.job(&plan.job) else { return Self::default() };
         let mut holds = Self::of(state, job, plan.priority, state.now);
@@ -84,7 +86,7 @@ impl BindingHolds {
         if placements().any(|(run, placement)| instances.contains(&run.group, placement.index)) {
             holds.of_queue.clear();
         }
-        let returns = |(run, placement): (&PlacementRun, &Placement)| {
+        let returns = |run: &PlacementRun, placement: &Placement| {
             let previous =
                 placement.rare.as_ref().and_then(|rare| state.alloc(rare.previous)).map(AsRef::as_ref);
             let job = state.job_version(&plan.job, run.job_version).unwrap_or(job);
@@ -93,9 +95,13 @@ impl BindingHolds {
                 == Some(placement.node)
         };
         let is_guarded = |node| holds.of_data.iter().any(|hold| hold.on(node).is_some());
-        if placements().filter(|(_, placement)| is_guarded(placement.node)).any(returns) {
-            holds.of_data.clear();
+        let guarded = placements().filter(|(_, placement)| is_guarded(placement.node));
+        let (mut homes, mut others) = (BTreeSet::new(), BTreeSet::new());
+        for (run, placement) in guarded {
+            let nodes = if returns(run, placement) { &mut homes } else { &mut others };
+            nodes.insert(placement.node);
         }
+        holds.homes = &homes - &others;
         holds
     }
 
@@ -109,9 +115,17 @@ impl BindingHolds {
         of_queue.chain(self.of_data.iter().flat_map(|hold| &hold.nodes).map(|room| (room, true)))
     }
 
-    /// Returns the room on one node.
-    pub(crate) fn on(&self, node: NodeId) -> impl Iterator<Item = &HeldRoom> {
-        self.of_queue.iter().chain(&self.of_data).filter_map(move |hold| hold.on(node))
+    /// Like [`Self::rooms`], for one node.
+    pub(crate) fn on(&self, node: NodeId) -> impl Iterator<Item = (&HeldRoom, bool)> {
+        let of_queue = self.of_queue.iter().map(|hold| (hold, false));
+        let of_data =
+            self.of_data.iter().filter(move |_| !self.passes_data_on(node)).map(|hold| (hold, true));
+        of_queue.chain(of_data).filter_map(move |(hold, guards_data)| Some((hold.on(node)?, guards_data)))
+    }
+
+    /// Whether a plan passes the holds that guard data on a node. No other placement may be moved there.
+    pub(crate) fn passes_data_on(&self, node: NodeId) -> bool {
+        self.homes.contains(&node)
     }
 }
 
@@ -135,7 +149,7 @@ pub(crate) struct KeptFree {
 
 impl KeptFree {
     /// Compares held room with its node as the state has it, whatever a plan stops there.
-    pub(crate) fn of(state: &State, room: &HeldRoom) -> Option<Self> {
+    pub(crate) fn of(state: &State, room: &HeldRoom, guards_data: bool) -> Option<Self> {
         let has = Amounts::of_node(state.node(room.node)?);
         let mut lazy = LazyUse::of(state, room.node, false);
         let used = lazy.without_holders(state);
@@ -178,7 +192,7 @@ impl KeptFree {
             exclusive: has_hardware.then(|| Box::new(Exclusive { tasks: vec![task] })),
             memory_max: false,
         };
-        Some(Self { guards_data: false, ask, assigned })
+        Some(Self { guards_data, ask, assigned })
     }
 
     pub(crate) const fn claim(&self) -> Claim<'_> {

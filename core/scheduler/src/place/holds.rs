@@ -37,9 +37,7 @@ impl Placer<'_> {
         self.quota.respect_holds(job, self.eval.priority, now);
         let binding = BindingHolds::of(snapshot, job, self.eval.priority, now);
         let rows = binding.rooms().chain(further.rooms()).filter_map(|(room, guards_data)| {
-            let mut kept = KeptFree::of(snapshot, room)?;
-            kept.guards_data = guards_data;
-            Some((self.cluster.row(room.node)?, kept))
+            Some((self.cluster.row(room.node)?, KeptFree::of(snapshot, room, guards_data)?))
         });
         let rows: Vec<_> = rows.collect();
         if !rows.is_empty() {

@@ -318,7 +318,7 @@ impl<'a> Verifier<'a> {
             {
                 continue;
             }
-            if !self.may_move(job, task_group, placement.node, node) {
+            if self.holds.passes_data_on(runner_up) || !self.may_move(job, task_group, placement.node, node) {
                 continue;
             }
             let picked = if asks_exclusive(task_group) {
@@ -424,7 +424,8 @@ impl<'a> Verifier<'a> {
             for one in incoming.get(&id).into_iter().flatten() {
                 used.known.add(&one.claim());
             }
-            for kept in holds.on(id).filter_map(|room| KeptFree::of(state, room)) {
+            for kept in holds.on(id).filter_map(|(room, guards_data)| KeptFree::of(state, room, guards_data))
+            {
                 used.known.add(&kept.claim());
             }
             used
