@@ -6,11 +6,14 @@ use model::{Job, splitmix};
 
 use crate::farm::{Farm, gang, gpu_job, pinned, with_cpu};
 use crate::gangs::preempting;
+use crate::servers::{register, stop};
 
 /// Cards, and thousands of MHz.
 type Size = [u64; 2];
 
 const NODE_CPU: u64 = 40;
+/// The difference in priority from which a job may evict another.
+const GAP: i64 = 10;
 /// Cases that every run tries. In these, a hold moved behind a job that had started after it began.
 const ONCE_WRONG: [u64; 2] = [4_850, 28_776];
 
@@ -74,9 +77,9 @@ fn seeds() -> impl Iterator<Item = u64> {
     ONCE_WRONG.into_iter().chain(0..cases)
 }
 
-/// Returns a cluster that is nearly full, and its model.
-fn occupied(random: &mut Random) -> (Farm, Vec<Host>) {
-    let cards: Vec<u32> = (0..random.up_to(4)).map(|_| 1 << random.up_to(3)).collect();
+/// Returns a cluster of up to this many nodes that is nearly full, and its model.
+fn occupied(random: &mut Random, nodes: u64) -> (Farm, Vec<Host>) {
+    let cards: Vec<u32> = (0..random.up_to(nodes)).map(|_| 1 << random.up_to(3)).collect();
     let mut farm = preempting(&cards);
     farm.cluster.checks_state = false;
     let algorithm = if random.up_to(2) == 1 { "pack" } else { "binpack" };
@@ -100,20 +103,43 @@ fn occupied(random: &mut Random) -> (Farm, Vec<Host>) {
 fn the_most_important_victim_is_as_unimportant_as_possible() {
     for seed in seeds() {
         let mut random = Random(seed);
-        let (mut farm, hosts) = occupied(&mut random);
+        let (mut farm, hosts) = occupied(&mut random, 4);
         let work = Work { members: random.up_to(3), ..random.work("new".to_owned(), 6) };
         farm.submit(work.job());
 
-        // Without victims it is 0.
-        let mut allowed = 0..=(work.priority - 10).max(0);
-        let expected = allowed.find(|highest| fits(&hosts, &work, |other| other.priority > *highest));
-        let started = farm.live("new");
-        let victims = farm.cluster.state.allocs().filter(|alloc| {
-            alloc.rare.as_ref().is_some_and(|rare| started.iter().any(|new| new.id == rare.preempted_by))
-        });
-        let highest = victims.map(|alloc| alloc.job.priority).max().unwrap_or(0);
-        assert_eq!((!started.is_empty()).then_some(highest), expected, "seed {seed}: {work:?} on {hosts:?}");
+        assert_cheapest(&farm, &hosts, &work, seed);
     }
+}
+
+/// There are enough nodes for the search to pass over some.
+#[test]
+fn work_that_is_stopping_has_no_importance() {
+    for seed in seeds().step_by(3) {
+        let mut random = Random(seed);
+        let (mut farm, mut hosts) = occupied(&mut random, 16);
+        let work = Work { members: random.up_to(3), ..random.work("new".to_owned(), 6) };
+        for (call, old) in (1_000..).zip(hosts.iter_mut().flat_map(|host| &mut host.running)) {
+            if old.priority <= work.priority - GAP && random.up_to(4) == 1 {
+                stop(&mut farm.cluster, &old.id, call);
+                old.priority = 0;
+            }
+        }
+        register(&mut farm.cluster, work.job(), 2_000);
+
+        assert_cheapest(&farm, &hosts, &work, seed);
+    }
+}
+
+/// Compares the priority of the most important allocation that `work` has evicted with the model's. Without any it is 0.
+fn assert_cheapest(farm: &Farm, hosts: &[Host], work: &Work, seed: u64) {
+    let mut allowed = 0..=(work.priority - GAP).max(0);
+    let expected = allowed.find(|highest| fits(hosts, work, |other| other.priority > *highest));
+    let started = farm.live(&work.id);
+    let victims = farm.cluster.state.allocs().filter(|alloc| {
+        alloc.rare.as_ref().is_some_and(|rare| started.iter().any(|new| new.id == rare.preempted_by))
+    });
+    let highest = victims.map(|alloc| alloc.job.priority).max().unwrap_or(0);
+    assert_eq!((!started.is_empty()).then_some(highest), expected, "seed {seed}: {work:?} on {hosts:?}");
 }
 
 /// Without holds the first job that fits starts. With them, others at least never keep the head from fitting.
@@ -121,7 +147,7 @@ fn the_most_important_victim_is_as_unimportant_as_possible() {
 fn jobs_start_in_their_order() {
     for seed in seeds() {
         let mut random = Random(seed);
-        let (mut farm, mut hosts) = occupied(&mut random);
+        let (mut farm, mut hosts) = occupied(&mut random, 4);
         let holds = seed % 2 == 0;
         farm.configure(|config| config.preemption.batch = false);
         farm.configure_queue(|queue| queue.holds = holds);

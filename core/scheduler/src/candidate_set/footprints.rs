@@ -8,6 +8,7 @@ use parking_lot::Mutex;
 use state::State;
 use state::columns::CHUNK;
 
+use crate::place::{Importance, importance};
 use crate::usage::{Amounts, Claim};
 
 /// The footprints of a chunk's nodes, each made when it is first needed.
@@ -34,7 +35,7 @@ impl Footprints {
 #[derive(Debug)]
 pub(crate) struct Footprint {
     /// Ascending, each once.
-    priorities: Vec<i64>,
+    levels: Vec<Importance>,
     cpu_mhz: Sizes,
     memory_mb: Sizes,
 }
@@ -42,41 +43,52 @@ pub(crate) struct Footprint {
 impl Footprint {
     pub(crate) fn read(snapshot: &State, node: NodeId) -> Self {
         let holding = snapshot.allocs_on_node(node).filter(|alloc| !alloc.client_terminal());
-        let allocs: Vec<_> = holding.map(|alloc| (alloc.job.priority, Claim::of(alloc).amounts())).collect();
+        let allocs: Vec<_> = holding.map(|alloc| (importance(alloc), Claim::of(alloc).amounts())).collect();
 
-        let mut priorities: Vec<i64> = allocs.iter().map(|(priority, _)| *priority).collect();
-        priorities.sort_unstable();
-        priorities.dedup();
+        let mut levels: Vec<Importance> = allocs.iter().map(|(level, _)| *level).collect();
+        levels.sort_unstable();
+        levels.dedup();
         Self {
-            priorities,
+            levels,
             cpu_mhz: Sizes::of(&allocs, |size| size.cpu_mhz),
             memory_mb: Sizes::of(&allocs, |size| size.memory_mb),
         }
     }
 
-    /// Returns the lowest priority up to which victims make up for the missing CPU and memory, and the fewest of them that could.
-    pub(crate) fn cheapest_cover(&self, missing: Amounts) -> Option<(i64, usize)> {
-        self.priorities.iter().find_map(|&highest| {
+    /// Returns the lowest importance up to which victims make up for the missing CPU and memory, and the fewest running ones that could.
+    pub(crate) fn cheapest_cover(&self, missing: Amounts) -> Option<(Importance, usize)> {
+        self.levels.iter().find_map(|&highest| {
             let for_cpu = self.cpu_mhz.fewest_to_cover(missing.cpu_mhz, highest)?;
             Some((highest, for_cpu.max(self.memory_mb.fewest_to_cover(missing.memory_mb, highest)?)))
         })
     }
 }
 
-/// Priorities and sizes in one dimension, the largest first.
+/// The sizes in one dimension.
 #[derive(Debug)]
-struct Sizes(Vec<(i64, u64)>);
+struct Sizes {
+    /// The sum of those that are stopping.
+    stopping: u64,
+    /// The others with their priorities, the largest first.
+    running: Vec<(i64, u64)>,
+}
 
 impl Sizes {
-    fn of(allocs: &[(i64, Amounts)], dimension: fn(&Amounts) -> u64) -> Self {
-        let mut sizes: Vec<_> = allocs.iter().map(|(priority, size)| (*priority, dimension(size))).collect();
-        sizes.sort_unstable_by_key(|(_, size)| Reverse(*size));
-        Self(sizes)
+    fn of(allocs: &[(Importance, Amounts)], dimension: fn(&Amounts) -> u64) -> Self {
+        let mut sizes = Self { stopping: 0, running: Vec::with_capacity(allocs.len()) };
+        for (level, size) in allocs {
+            match *level {
+                Some(priority) => sizes.running.push((priority, dimension(size))),
+                None => sizes.stopping = sizes.stopping.saturating_add(dimension(size)),
+            }
+        }
+        sizes.running.sort_unstable_by_key(|(_, size)| Reverse(*size));
+        sizes
     }
 
-    fn fewest_to_cover(&self, mut missing: u64, highest: i64) -> Option<usize> {
-        let mut victims = self.0.iter().filter(|(priority, _)| *priority <= highest);
-        let mut count = 0;
+    fn fewest_to_cover(&self, missing: u64, highest: Importance) -> Option<usize> {
+        let mut victims = self.running.iter().filter(|(priority, _)| Some(*priority) <= highest);
+        let (mut missing, mut count) = (missing.saturating_sub(self.stopping), 0);
         while missing > 0 {
             missing = missing.saturating_sub(victims.next()?.1);
             count += 1;

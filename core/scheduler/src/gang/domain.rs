@@ -12,7 +12,7 @@ use state::columns::FreeGroup;
 use super::GangRequest;
 use crate::cluster::Cluster;
 use crate::feasible::{DistinctHosts, Target};
-use crate::place::{Placer, Verdict};
+use crate::place::{Importance, Placer, Verdict};
 use crate::usage::Amounts;
 
 /// Nodes that may take a gang together.
@@ -24,20 +24,15 @@ pub(crate) struct Domain {
     pub(crate) may_fit_now: bool,
     /// False if they could not fit on empty nodes either.
     pub(crate) may_fit_empty: bool,
-    /// No allocation on its nodes has a lower priority.
-    pub(crate) lowest_priority: i64,
+    /// No victim on its nodes is less important.
+    pub(crate) importance_floor: Importance,
     /// The members whose data is there.
     pub(crate) homes: u64,
 }
 
 impl Domain {
-    const EVERYWHERE: Self = Self {
-        constraint: None,
-        may_fit_now: true,
-        may_fit_empty: true,
-        lowest_priority: i64::MIN,
-        homes: 0,
-    };
+    const EVERYWHERE: Self =
+        Self { constraint: None, may_fit_now: true, may_fit_empty: true, importance_floor: None, homes: 0 };
 
     pub(crate) const fn is_everywhere(&self) -> bool {
         self.constraint.is_none()
@@ -66,7 +61,7 @@ struct Places {
     empty: u64,
     /// The members of the whole gang whose data is there.
     homes: u64,
-    lowest_priority: Option<i16>,
+    importance_floor: Importance,
 }
 
 /// Returns at least one domain: first those with the data of the most members, then those that take all members, the tightest
@@ -97,7 +92,7 @@ pub(crate) fn domains(placer: &mut Placer<'_>, gang: &GangRequest<'_>) -> Vec<Do
         }),
         may_fit_now: places.free >= required,
         may_fit_empty: places.empty >= required,
-        lowest_priority: places.lowest_priority.map_or(i64::MIN, i64::from),
+        importance_floor: places.importance_floor,
         homes: places.homes,
     };
     if values.is_empty() {
@@ -136,9 +131,10 @@ fn survey(
             continue;
         }
 
-        let places: &mut Places = values.entry(value.into_owned()).or_default();
-        let floor = cluster.priority_floor(row);
-        places.lowest_priority = Some(places.lowest_priority.map_or(floor, |lowest| lowest.min(floor)));
+        let importance_floor = cluster.importance_floor(row);
+        let places =
+            values.entry(value.into_owned()).or_insert(Places { importance_floor, ..Places::default() });
+        places.importance_floor = places.importance_floor.min(importance_floor);
         let (free_devices, all_devices) = devices_of(cluster, row);
         let has = cluster.has(row);
         places.empty += times(has, ask, all_devices, devices).min(per_node);

@@ -11,7 +11,7 @@ use std::sync::Arc;
 use model::{Alloc, AllocMetric, GroupAsk, Job, NodeId, Obstacle};
 
 pub(crate) use self::domain::{Domain, domains};
-use crate::place::{Placed, Placer, Request};
+use crate::place::{Importance, Placed, Placer, Request, highest_importance};
 
 /// Most values of `same` that are tried, among those that seem to have the room.
 const MAX_DOMAINS: usize = 256;
@@ -103,16 +103,18 @@ pub(crate) fn place_gang(placer: &mut Placer<'_>, gang: &GangRequest<'_>) -> Gan
     let domains = domains(&mut base, gang);
     let mut closest: Option<Trial<'_>> = None;
     // By the data that stays in reach, then by the most important victim.
-    let mut cheapest: Option<((Reverse<u64>, i64), Trial<'_>)> = None;
+    let mut cheapest: Option<((Reverse<u64>, Importance), Trial<'_>)> = None;
     for (domain, preempts) in attempts(&domains, placer.preempts()) {
-        let to_beat = cheapest.as_ref().map_or((Reverse(0), i64::MAX), |(cost, _)| *cost);
-        if (Reverse(domain.homes), domain.lowest_priority) >= to_beat {
+        let to_beat = cheapest.as_ref().map_or((Reverse(0), Some(i64::MAX)), |(cost, _)| *cost);
+        if (Reverse(domain.homes), domain.importance_floor) >= to_beat {
             continue;
         }
         let trial = Trial::best(&base, gang, domain, preempts);
         if trial.placed.len() >= gang.required {
-            let Some(highest) = trial.highest_victim() else { return trial.accept(placer, gang) };
-            let cost = (Reverse(domain.homes), highest);
+            if trial.victims().next().is_none() {
+                return trial.accept(placer, gang);
+            }
+            let cost = (Reverse(domain.homes), highest_importance(trial.victims()));
             if cost < to_beat {
                 cheapest = Some((cost, trial));
             }
@@ -223,10 +225,9 @@ impl<'a> Trial<'a> {
         trial
     }
 
-    /// Returns the priority of the most important allocation that it evicts.
-    fn highest_victim(&self) -> Option<i64> {
+    fn victims(&self) -> impl Iterator<Item = &Arc<Alloc>> {
         let victims = self.placed.iter().flat_map(|(_, placed)| &placed.evicted);
-        victims.filter_map(|id| self.placer.snapshot().alloc(*id)).map(|alloc| alloc.job.priority).max()
+        victims.filter_map(|id| self.placer.snapshot().alloc(*id))
     }
 
     fn failure(&mut self, gang: &GangRequest<'_>) -> Option<(usize, Box<AllocMetric>)> {

@@ -9,6 +9,7 @@ use std::sync::Arc;
 
 use model::{Alloc, AllocId, DeviceAsk, Node, Numa, Share, TaskGroup};
 
+use super::victim_cost::{dearness, highest_importance, importance};
 use crate::assign_task::{InstanceRoom, eligible, is_near, unmet_devices};
 use crate::usage::{Amounts, Claim, NodeUse, UsedDevice};
 
@@ -67,11 +68,6 @@ fn is_elsewhere(node: &Node, alloc: &Alloc, numa: u8) -> bool {
     !has_core && !has_device
 }
 
-/// Orders victims of one priority: members of gangs go last, and otherwise the youngest job first.
-pub(super) fn dearness(alloc: &Alloc) -> (bool, Reverse<u64>) {
-    (alloc.gang().is_some(), Reverse(alloc.job.job_modify_index))
-}
-
 /// Allocations that make room on some instances if all of them go.
 struct Eviction<'a> {
     allocs: Vec<&'a Arc<Alloc>>,
@@ -81,10 +77,6 @@ struct Eviction<'a> {
 impl Eviction<'_> {
     fn ids(&self) -> impl Iterator<Item = AllocId> {
         self.allocs.iter().map(|alloc| alloc.id)
-    }
-
-    fn priority(&self) -> Option<i64> {
-        self.allocs.iter().map(|alloc| alloc.job.priority).max()
     }
 }
 
@@ -112,7 +104,7 @@ fn holders(
     evictions.sort_by_key(|eviction| {
         let (is_gang, age) = eviction.allocs.iter().map(|alloc| dearness(alloc)).max().unwrap_or_default();
         (
-            eviction.priority(),
+            highest_importance(&eviction.allocs),
             is_gang,
             Reverse(eviction.instances),
             eviction.allocs.len(),
@@ -137,7 +129,7 @@ fn evict_from<'a>(claims: &[UsedDevice], shortfall: Share, open: &[&'a Arc<Alloc
     // Within a priority: the smallest share that is enough by itself, or else the largest.
     allocs.sort_by_cached_key(|alloc| {
         let share = held(alloc);
-        (alloc.job.priority, shortfall.saturating_sub(share), share, dearness(alloc), alloc.id)
+        (importance(alloc), shortfall.saturating_sub(share), share, dearness(alloc), alloc.id)
     });
 
     let allocs = cover(allocs, shortfall.millionths(), |alloc| held(alloc).millionths())?;
@@ -163,7 +155,7 @@ fn cover<T>(mut items: Vec<T>, needed: u64, size: impl Fn(&T) -> u64) -> Option<
 
 /// The sum of the different priorities.
 fn cost(allocs: &[Arc<Alloc>]) -> i64 {
-    allocs.iter().map(|alloc| alloc.job.priority).collect::<BTreeSet<_>>().into_iter().sum()
+    allocs.iter().filter_map(|alloc| importance(alloc)).collect::<BTreeSet<_>>().into_iter().sum()
 }
 
 /// Takes allocations with bandwidth away until there is enough of it; none when there never is.
@@ -178,7 +170,7 @@ pub(super) fn free_bandwidth(
         let needed = used.amounts.mbits + asked - has.mbits;
         let holding = candidates.iter().enumerate().filter(|entry| mbits(entry.1) > 0);
         let at = holding
-            .min_by_key(|(_, alloc)| (alloc.job.priority, mbits(alloc).abs_diff(needed), alloc.id))
+            .min_by_key(|(_, alloc)| (importance(alloc), mbits(alloc).abs_diff(needed), alloc.id))
             .map(|entry| entry.0)?;
         let alloc = candidates.swap_remove(at);
         used.remove(&Claim::of(&alloc));

@@ -33,6 +33,7 @@ mod static_ports;
 mod supply;
 mod tally;
 mod ties;
+mod victim_cost;
 
 pub(crate) use device_shortage::{SHARE_UNIT, describe_shortage, full_name};
 pub(crate) use group_feasibility::GroupFeasibility;
@@ -45,3 +46,4 @@ pub(crate) use request::Request;
 pub(crate) use select::Detail;
 pub use select::{NodeVerdict, RUNNERS_UP};
 pub(crate) use tally::Verdict;
+pub(crate) use victim_cost::{Importance, highest_importance, importance};

@@ -3,25 +3,22 @@
 //! The most important victim decides between nodes, then the score. On a node, the lowest priority goes first; among
 //! equals the one whose size is closest to what is still needed. Afterwards those
 //! that turn out not to be needed are spared. A member of a gang costs as much as all of them, and between equal choices the
-//! youngest job goes.
-//!
-//! A victim that is stopping anyway has no importance. The bounds do not know that, so they may pass over a node that it makes the best.
+//! youngest job goes. What is stopping anyway costs nothing, and goes before all else.
 
 use std::cmp::{Ordering, Reverse};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::{
-    Alloc, AllocId, JobKey, JobKind, Name, NodeId, NodeScore, SchedulerConfig, ScorePart, StopReason,
-};
+use model::{Alloc, AllocId, JobKey, JobKind, Name, NodeId, NodeScore, SchedulerConfig, ScorePart};
 
 use super::group_pass::GroupPass;
-use super::holders::{by_numa_node, dearness, free_bandwidth, free_devices};
+use super::holders::{by_numa_node, free_bandwidth, free_devices};
 use super::preempt_bound::{Bound, Bounds};
 use super::request::Request;
 use super::row::After;
 use super::select::{NAMED, Selection};
 use super::tally::Verdict;
+use super::victim_cost::{Importance, dearness, highest_importance, importance};
 use crate::assign::{Picked, pick};
 use crate::candidate_set::index;
 use crate::cluster::Cluster;
@@ -64,6 +61,9 @@ pub(crate) struct Evicted {
 impl Evicted {
     pub(crate) fn add(&mut self, alloc: &Alloc) {
         self.ids.insert(alloc.id);
+        if importance(alloc).is_none() {
+            return;
+        }
         *self.by_group.entry((alloc.node, alloc.job_key(), alloc.group.clone())).or_default() += 1;
         self.gangs.extend(alloc.gang().map(|gang| (alloc.job_key(), Name::from(gang.name()))));
     }
@@ -82,6 +82,7 @@ impl Evicted {
         };
         victims
             .iter()
+            .filter(|victim| importance(victim).is_some())
             .flat_map(|victim| std::iter::repeat_n(priority(victim), members_lost(victim)))
             .collect()
     }
@@ -96,8 +97,7 @@ pub(crate) struct PreemptingSelection {
 
 /// A way to make room on one row.
 struct Eviction {
-    /// The priority of the most important victim that would otherwise go on.
-    highest: i64,
+    highest: Importance,
     key: Key,
     terms: Terms,
     victims: Vec<Arc<Alloc>>,
@@ -127,8 +127,7 @@ impl GroupPass {
             if to_reach.is_some() && bounds.close(row) < to_reach {
                 return None;
             }
-            let candidates = self.candidates(cluster, row, evicted);
-            let (victims, after) = self.victims(cluster, row, request, evicted, &candidates)?;
+            let (victims, after) = self.victims(cluster, row, request, evicted)?;
             let priorities = evicted.priorities(&victims);
             let terms = self.preempting_terms(cluster, row, &after, request, &priorities);
             let key = Key {
@@ -136,7 +135,7 @@ impl GroupPass {
                 tie: self.preemption_tie(cluster, row, after.used),
                 row: index(row),
             };
-            Some(Box::new(Eviction { highest: highest_loss(&victims), key, terms, victims, after }))
+            Some(Box::new(Eviction { highest: highest_importance(&victims), key, terms, victims, after }))
         };
 
         // Branch and bound, in batches that double in size.
@@ -177,7 +176,7 @@ impl GroupPass {
             .filter(|&row| i64::from(cluster.priority_floor(row)) <= highest_victim)
             .filter(|&row| matches!(self.verdict(row), Verdict::Exhausted(_)))
             .filter(|&row| amounts_fit(cluster.has(row), self.plain_amounts()).is_ok())
-            .map(|row| (bounds.rough(row), row))
+            .filter_map(|row| Some((bounds.rough(row)?, row)))
             .collect();
         bounded.sort_by(|(left, _), (right, _)| right.0.cmp(&left.0).then(right.1.total_cmp(&left.1)));
         bounded
@@ -208,28 +207,15 @@ impl GroupPass {
         row: usize,
         request: &Request,
         evicted: &Evicted,
-        all: &[Arc<Alloc>],
     ) -> Option<(Vec<Arc<Alloc>>, After)> {
-        let (mut best, mut candidates) = (None, all.to_vec());
+        let (mut best, mut candidates) = (None, self.candidates(cluster, row, evicted));
         // Each kind of resource is freed greedily, so several less important allocations may do instead of one.
         while let Some((victims, after)) = self.victims_among(cluster, row, request, evicted, &candidates) {
-            let highest = highest_priority(&victims);
-            candidates.retain(|alloc| alloc.job.priority < highest);
+            let highest = highest_importance(&victims);
+            candidates.retain(|alloc| importance(alloc) < highest);
             best = Some((victims, after));
         }
-
-        // So may those that are stopping anyway, together with less important ones.
-        let mut best = best?;
-        let highest = highest_priority(&best.0);
-        let is_free = |alloc: &Alloc| is_leaving(alloc) && alloc.job.priority <= highest;
-        while all.iter().any(|alloc| is_free(alloc)) && !best.0.iter().all(|victim| is_leaving(victim)) {
-            let loss = highest_loss(&best.0);
-            let cheaper: Vec<_> =
-                all.iter().filter(|alloc| is_free(alloc) || alloc.job.priority < loss).cloned().collect();
-            let Some(found) = self.victims_among(cluster, row, request, evicted, &cheaper) else { break };
-            best = found;
-        }
-        Some(best)
+        best
     }
 
     fn victims_among(
@@ -248,7 +234,7 @@ impl GroupPass {
         let (mut victims, mut used, picked) = std::iter::once(candidates)
             .chain(local.iter().map(Vec::as_slice))
             .filter_map(|among| self.free_exclusive(&node, cluster.host_use(row), among, request))
-            .min_by_key(|(victims, ..)| (highest_priority(victims), evicted.priorities(victims).len()))?;
+            .min_by_key(|(victims, ..)| (highest_importance(victims), evicted.priorities(victims).len()))?;
         let exclusive = picked.assigned.exclusive.as_deref();
         let ask = Amounts::asked(self.ask(), self.ask().cpu_with_cores(exclusive));
         let max = node.resources.max_allocs;
@@ -289,7 +275,7 @@ impl GroupPass {
         Some((victims, used, picked))
     }
 
-    /// The allocations on a row that may be preempted, lowest priority first.
+    /// The allocations on a row that may be preempted, the least important first.
     fn candidates(&self, cluster: &Cluster<'_>, row: usize, evicted: &Evicted) -> Vec<Arc<Alloc>> {
         let mine = self.job();
         let allocs = cluster.snapshot().allocs_on_node(cluster.id(row)).filter(|alloc| {
@@ -299,7 +285,7 @@ impl GroupPass {
                 && mine.priority - alloc.job.priority >= PRIORITY_GAP
         });
         let mut candidates: Vec<Arc<Alloc>> = allocs.cloned().collect();
-        candidates.sort_by_cached_key(|alloc| (alloc.job.priority, dearness(alloc), alloc.id));
+        candidates.sort_by_cached_key(|alloc| (importance(alloc), dearness(alloc), alloc.id));
         candidates
     }
 
@@ -352,26 +338,6 @@ impl GroupPass {
     }
 }
 
-fn highest_priority(victims: &[Arc<Alloc>]) -> i64 {
-    victims.iter().map(|alloc| alloc.job.priority).max().unwrap_or(i64::MIN)
-}
-
-/// Returns the highest priority of the victims that would otherwise go on.
-fn highest_loss(victims: &[Arc<Alloc>]) -> i64 {
-    victims
-        .iter()
-        .filter(|alloc| !is_leaving(alloc))
-        .map(|alloc| alloc.job.priority)
-        .max()
-        .unwrap_or(i64::MIN)
-}
-
-/// Whether evicting an allocation costs nothing. The member of a gang takes the others with it, and an evicted double looks like the
-/// holder of its instance's disk.
-fn is_leaving(alloc: &Alloc) -> bool {
-    alloc.desired.is_terminal() && alloc.gang().is_none() && alloc.reason != StopReason::Reconnected
-}
-
 fn priority(alloc: &Alloc) -> i32 {
     i32::try_from(alloc.job.priority).unwrap_or(0)
 }
@@ -402,11 +368,11 @@ fn make_room(
         return Some(Vec::new());
     }
     let before = used.clone();
-    let mut groups: BTreeMap<(i64, bool), Vec<Candidate<'_>>> = BTreeMap::new();
+    let mut groups: BTreeMap<(Importance, bool), Vec<Candidate<'_>>> = BTreeMap::new();
     for alloc in &candidates {
         let candidate =
             Candidate { alloc, claim: Claim::of(alloc), penalty: parallel_penalty(alloc, evicted) };
-        groups.entry((alloc.job.priority, alloc.gang().is_some())).or_default().push(candidate);
+        groups.entry((importance(alloc), alloc.gang().is_some())).or_default().push(candidate);
     }
     let mut chosen = Vec::new();
     let mut needed = room.ask;
@@ -431,9 +397,10 @@ struct Candidate<'a> {
     penalty: f64,
 }
 
-/// Keeps the farthest ones until the ask fits, and spares the rest.
+/// Keeps the stopping ones and then the farthest until the ask fits, and spares the rest.
 fn spare(room: &Room, mut used: NodeUse, mut chosen: Vec<Candidate<'_>>) -> Vec<Arc<Alloc>> {
     chosen.sort_by(|left, right| distance(&room.ask, right).total_cmp(&distance(&room.ask, left)));
+    chosen.sort_by_key(|candidate| importance(candidate.alloc).is_some());
     let mut kept = Vec::new();
     for candidate in chosen {
         if room.is_enough(&used) {

@@ -1,6 +1,6 @@
 //! Bounds on the score that a preemption can reach on a row, by which most rows are passed over.
 //!
-//! They assume the best devices, and that all victims but one have the lowest priority of the row.
+//! They assume the best devices, and that all victims but one are stopping or have the lowest priority of the row.
 
 use std::cmp::Reverse;
 
@@ -9,6 +9,7 @@ use state::columns::CHUNK;
 use super::group_pass::GroupPass;
 use super::request::Request;
 use super::row::After;
+use super::victim_cost::Importance;
 use crate::assign::Picked;
 use crate::candidate_set::{ChunkFootprints, Footprint};
 use crate::cluster::Cluster;
@@ -18,8 +19,8 @@ use crate::usage::Amounts;
 /// Victims that count toward a bound.
 const MOST_VICTIMS: usize = 32;
 
-/// The best that a row can offer: the priority of its most important victim, and its score. Better ones are greater.
-pub(super) type Bound = (Reverse<i64>, f64);
+/// The best that a row can offer: the importance of its most important victim, and its score. Better ones are greater.
+pub(super) type Bound = (Reverse<Importance>, f64);
 
 /// Computes the bounds of one request.
 pub(super) struct Bounds<'a> {
@@ -44,15 +45,18 @@ impl<'a> Bounds<'a> {
         Self { pass, cluster, request, devices, footprints }
     }
 
-    /// Returns a bound for which no allocation is read: every victim is taken to be as large as the largest of the row.
-    pub(super) fn rough(&self, row: usize) -> Bound {
-        let Some(missing) = self.missing(row) else { return self.unbounded(row) };
+    /// Returns a bound for which every victim is taken to be as large as the largest of the row, so that no allocation is read.
+    /// Where some are stopping, it is the close one.
+    pub(super) fn rough(&self, row: usize) -> Option<Bound> {
+        let (Some(missing), Some(floor)) = (self.missing(row), self.cluster.importance_floor(row)) else {
+            return self.close(row);
+        };
         let largest = self.cluster.largest_alloc(row);
         let for_cpu = missing.cpu_mhz.div_ceil(largest.cpu_mhz.max(1));
         let for_memory = missing.memory_mb.div_ceil(largest.memory_mb.max(1));
 
         let victims = usize::try_from(for_cpu.max(for_memory)).unwrap_or(usize::MAX);
-        self.with_victims(row, self.cluster.priority_floor(row).into(), victims)
+        Some(self.with_victims(row, Some(floor), victims))
     }
 
     /// Returns a bound from the priorities and sizes of the row's allocations; none if all of them are not enough.
@@ -75,23 +79,18 @@ impl<'a> Bounds<'a> {
     }
 
     fn unbounded(&self, row: usize) -> Bound {
-        (Reverse(self.cluster.priority_floor(row).into()), f64::INFINITY)
+        (Reverse(self.cluster.importance_floor(row)), f64::INFINITY)
     }
 
-    fn with_victims(&self, row: usize, highest: i64, victims: usize) -> Bound {
+    fn with_victims(&self, row: usize, highest: Importance, victims: usize) -> Bound {
         let Self { pass, cluster, request, devices, .. } = *self;
         let mut priorities = [cluster.priority_floor(row).into(); MOST_VICTIMS];
-        priorities[0] = i32::try_from(highest).unwrap_or(0);
+        priorities[0] = highest.and_then(|highest| i32::try_from(highest).ok()).unwrap_or(0);
+        let lost = if highest.is_some() { victims.clamp(1, MOST_VICTIMS) } else { 0 };
 
         let after =
             After { used: cluster.used(row).plus(pass.plain_amounts()), picked: Picked::default(), devices };
-        let terms = pass.preempting_terms(
-            cluster,
-            row,
-            &after,
-            request,
-            &priorities[..victims.clamp(1, MOST_VICTIMS)],
-        );
+        let terms = pass.preempting_terms(cluster, row, &after, request, &priorities[..lost]);
         (Reverse(highest), terms.mean())
     }
 }

@@ -6,7 +6,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::iter::once;
 
 use model::{
-    Alloc, AllocId, AllocStop, Assigned, GroupAsk, Job, Node, NodeId, Placement, Plan, StopReason, TaskGroup,
+    Alloc, AllocId, AllocStop, Assigned, DesiredStatus, GroupAsk, Job, Node, NodeId, Placement, Plan,
+    StopReason, TaskGroup,
 };
 use state::State;
 use state::tables::CsiTable;
@@ -52,6 +53,9 @@ impl Verified {
 pub fn verify(state: &State, plan: Plan, in_flight: &[Plan]) -> Verified {
     let mut verified = trim(state, plan, in_flight);
     evict_whole_gangs(state, &mut verified.plan);
+    // A victim that was told to stop is only awaited. Its reason decides what becomes of its disk, and an eviction would replace that.
+    let is_stopped = |id| state.alloc(id).is_some_and(|victim| victim.desired == DesiredStatus::Stop);
+    verified.plan.preemptions.retain(|preemption| !is_stopped(preemption.id));
     verified
 }
 

@@ -1,8 +1,12 @@
 //! Preemption: the allocations that make room for more important ones.
 
+use std::sync::Arc;
+
 use expect_test::expect;
+use scheduler::{Options, schedule, verify};
 
 use crate::decisions::{check, decisions};
+use crate::world::World;
 
 #[test]
 fn the_lowest_priority_is_evicted_first() {
@@ -254,4 +258,53 @@ fn an_evicted_gang_runs_again_only_if_a_member_had_time_left() {
         ));
         assert_eq!(plan.contains("place g[0]"), runs_again, "{peer}: {plan}");
     }
+}
+
+const PREEMPTS: &str = r#"config {"PreemptionConfig": {"ServiceSchedulerEnabled": true}}"#;
+
+/// Forty racks of one node are full of filler. The allocation on node `z` is more important, but stopping.
+fn filler_and_one_that_stops(urgent: &str) -> String {
+    let node = |name: &str| format!("node {name} cpu=2000 meta.rack={name} attr.nomad.gangs=true\n");
+    let nodes: String = (0..40).map(|index| node(&format!("n{index}"))).chain([node("z")]).collect();
+    let filler: Vec<_> = (0..40).map(|index| format!("alloc fill {index} n{index} running")).collect();
+    decisions(&format!(
+        "{PREEMPTS}\n{nodes}job fill service prio=10 cpu=1800 count=40\n{}
+         job old service prio=50 cpu=1800\nalloc old 0 z running desired=stop
+         job urgent service prio=90 {urgent}\neval urgent job-register",
+        filler.join("\n")
+    ))
+}
+
+#[test]
+fn a_node_whose_victim_is_stopping_is_found_among_many() {
+    for urgent in ["cpu=1000", r#"cpu=1000 {"Group": {"Gang": {"Same": "${meta.rack}"}}}"#] {
+        assert_eq!(filler_and_one_that_stops(urgent), "place g[0] on z evicts old/0\n", "{urgent}");
+    }
+}
+
+#[test]
+fn running_work_makes_up_only_for_what_stopping_work_does_not_free() {
+    let filler: Vec<_> = (0..4).map(|index| format!("alloc fill {index} a running")).collect();
+    let decided = decisions(&format!(
+        "{PREEMPTS}\nnode a cpu=2000\njob fill service prio=10 cpu=250 count=4\n{}
+         job old service prio=50 cpu=1000\nalloc old 0 a running desired=stop
+         job urgent service prio=90 cpu=1200\neval urgent job-register",
+        filler.join("\n")
+    ));
+    assert_eq!((decided.matches("old/").count(), decided.matches("fill/").count()), (1, 1), "{decided}");
+}
+
+#[test]
+fn a_victim_that_was_told_to_stop_is_awaited_and_keeps_its_reason() {
+    let world = World::parse(&format!(
+        "{PREEMPTS}\nnode a cpu=2000\njob old service prio=50 cpu=1800 count=0
+         alloc old 0 a running desired=stop unneeded\njob urgent service prio=90 cpu=1000\neval urgent job-register"
+    ));
+    let state = Arc::new(world.state.clone());
+    let outcome = schedule(&state, world.eval.as_ref().unwrap(), &Options::default()).unwrap();
+    let plan = verify(&state, outcome.plan, &[]).plan;
+
+    let awaited = &plan.placements[0].placements[0].rare.as_ref().unwrap().preempted;
+    assert_eq!(Vec::from_iter(awaited.iter().map(|id| &*world.allocs[id])), ["old/0"]);
+    assert_eq!(plan.preemptions, []);
 }

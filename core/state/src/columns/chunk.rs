@@ -82,6 +82,8 @@ pub struct NodeChunk {
     pub allocs: [u32; CHUNK],
     /// Those of them that are batch work.
     pub batch_allocs: [u32; CHUNK],
+    /// Those of them that were told to stop.
+    pub stopping_allocs: [u32; CHUNK],
     /// 1 if new allocations may be placed, else 0.
     pub ready: [u8; CHUNK],
     /// No allocation of the node has a lower priority. It rises only after the node was empty, so it may differ between servers.
@@ -104,6 +106,7 @@ impl NodeChunk {
             generation: [0; CHUNK],
             allocs: [0; CHUNK],
             batch_allocs: [0; CHUNK],
+            stopping_allocs: [0; CHUNK],
             ready: [0; CHUNK],
             priority_floor: [0; CHUNK],
             largest: RoomColumns::new(),

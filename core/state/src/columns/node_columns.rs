@@ -180,6 +180,7 @@ impl NodeColumns {
         chunk.generation[row] = chunk.generation[row].wrapping_add(1);
         chunk.allocs[row] = 0;
         chunk.batch_allocs[row] = 0;
+        chunk.stopping_allocs[row] = 0;
         chunk.ready[row] = 0;
         chunk.held.remove_node(row);
         self.free.insert(slot);
@@ -195,6 +196,7 @@ impl NodeColumns {
         chunk.used.add(row, room);
         chunk.allocs[row] += 1;
         chunk.batch_allocs[row] += u32::from(alloc.job.kind().is_batch());
+        chunk.stopping_allocs[row] += u32::from(alloc.desired.is_terminal());
 
         let priority = i16::try_from(alloc.job.priority).unwrap_or(i16::MIN);
         if chunk.allocs[row] == 1 {
@@ -226,6 +228,8 @@ impl NodeColumns {
         chunk.used.subtract(row, room);
         chunk.allocs[row] = chunk.allocs[row].saturating_sub(1);
         chunk.batch_allocs[row] = chunk.batch_allocs[row].saturating_sub(alloc.job.kind().is_batch().into());
+        chunk.stopping_allocs[row] =
+            chunk.stopping_allocs[row].saturating_sub(alloc.desired.is_terminal().into());
         if ExclusiveResources::concerns(alloc)
             && let Some(held) = self.held.get_mut(&alloc.node)
         {

@@ -38,6 +38,7 @@ impl State {
         if let (Some(old), Some(new)) = (old, new)
             && Arc::ptr_eq(&old.job, &new.job)
             && old.assigned == new.assigned
+            && old.desired.is_terminal() == new.desired.is_terminal()
         {
             return;
         }
