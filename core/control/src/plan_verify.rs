@@ -75,7 +75,8 @@ fn repeats_finished_work(state: &State, plan: &Plan) -> bool {
 pub(crate) fn interrupted_work<'a>(state: &'a State, plan: &'a Plan) -> impl Iterator<Item = &'a Alloc> {
     let given_up =
         plan.stops.iter().filter(|stop| stop.client.is_some() || stop.reason == StopReason::Migrating);
-    let evicted = plan.preemptions.iter().map(|preemption| preemption.id);
+    let is_wanted = |id: &AllocId| state.alloc(*id).is_some_and(|victim| !victim.desired.is_terminal());
+    let evicted = plan.preemptions.iter().map(|preemption| preemption.id).filter(is_wanted);
     given_up
         .map(|stop| stop.id)
         .chain(evicted)

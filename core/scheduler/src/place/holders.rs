@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use model::{Alloc, AllocId, DeviceAsk, Node, Numa, Share, TaskGroup};
 
-use super::victim_cost::{dearness, highest_importance, importance};
+use super::victim_cost::dearness;
 use crate::assign_task::{InstanceRoom, eligible, is_near, unmet_devices};
 use crate::usage::{Amounts, Claim, NodeUse, UsedDevice};
 
@@ -78,6 +78,10 @@ impl Eviction<'_> {
     fn ids(&self) -> impl Iterator<Item = AllocId> {
         self.allocs.iter().map(|alloc| alloc.id)
     }
+
+    fn priority(&self) -> Option<i64> {
+        self.allocs.iter().map(|alloc| alloc.job.priority).max()
+    }
 }
 
 /// The holders of one device group that have to go, the least important first and no more than needed.
@@ -104,7 +108,7 @@ fn holders(
     evictions.sort_by_key(|eviction| {
         let (is_gang, age) = eviction.allocs.iter().map(|alloc| dearness(alloc)).max().unwrap_or_default();
         (
-            highest_importance(&eviction.allocs),
+            eviction.priority(),
             is_gang,
             Reverse(eviction.instances),
             eviction.allocs.len(),
@@ -129,7 +133,7 @@ fn evict_from<'a>(claims: &[UsedDevice], shortfall: Share, open: &[&'a Arc<Alloc
     // Within a priority: the smallest share that is enough by itself, or else the largest.
     allocs.sort_by_cached_key(|alloc| {
         let share = held(alloc);
-        (importance(alloc), shortfall.saturating_sub(share), share, dearness(alloc), alloc.id)
+        (alloc.job.priority, shortfall.saturating_sub(share), share, dearness(alloc), alloc.id)
     });
 
     let allocs = cover(allocs, shortfall.millionths(), |alloc| held(alloc).millionths())?;
@@ -155,7 +159,7 @@ fn cover<T>(mut items: Vec<T>, needed: u64, size: impl Fn(&T) -> u64) -> Option<
 
 /// The sum of the different priorities.
 fn cost(allocs: &[Arc<Alloc>]) -> i64 {
-    allocs.iter().filter_map(|alloc| importance(alloc)).collect::<BTreeSet<_>>().into_iter().sum()
+    allocs.iter().map(|alloc| alloc.job.priority).collect::<BTreeSet<_>>().into_iter().sum()
 }
 
 /// Takes allocations with bandwidth away until there is enough of it; none when there never is.
@@ -170,7 +174,7 @@ pub(super) fn free_bandwidth(
         let needed = used.amounts.mbits + asked - has.mbits;
         let holding = candidates.iter().enumerate().filter(|entry| mbits(entry.1) > 0);
         let at = holding
-            .min_by_key(|(_, alloc)| (importance(alloc), mbits(alloc).abs_diff(needed), alloc.id))
+            .min_by_key(|(_, alloc)| (alloc.job.priority, mbits(alloc).abs_diff(needed), alloc.id))
             .map(|entry| entry.0)?;
         let alloc = candidates.swap_remove(at);
         used.remove(&Claim::of(&alloc));

@@ -13,6 +13,7 @@ mod group_pass;
 mod holders;
 mod holds;
 mod home;
+mod make_room;
 mod metrics;
 mod miss_groups;
 mod near_miss;

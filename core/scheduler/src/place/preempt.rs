@@ -1,18 +1,19 @@
 //! Preemption: which allocations of lower priority would have to go so that another fits on a node.
 //!
-//! The most important victim decides between nodes, then the score. On a node, the lowest priority goes first; among
-//! equals the one whose size is closest to what is still needed. Afterwards those
-//! that turn out not to be needed are spared. A member of a gang costs as much as all of them, and between equal choices the
-//! youngest job goes. What is stopping anyway costs nothing, and goes before all else.
+//! The most important victim decides between nodes, then the score. What is stopping anyway costs nothing, so running work only makes
+//! up for the rest. A member of a gang costs as much as all of them, and between equal choices the youngest job goes.
 
 use std::cmp::{Ordering, Reverse};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::{Alloc, AllocId, JobKey, JobKind, Name, NodeId, NodeScore, SchedulerConfig, ScorePart};
+use model::{
+    Alloc, AllocId, JobKey, JobKind, Name, NodeId, NodeScore, SchedulerConfig, ScorePart, TaskGroup,
+};
 
 use super::group_pass::GroupPass;
 use super::holders::{by_numa_node, free_bandwidth, free_devices};
+use super::make_room::{Room, make_room};
 use super::preempt_bound::{Bound, Bounds};
 use super::request::Request;
 use super::row::After;
@@ -29,8 +30,6 @@ use crate::usage::{Amounts, Claim, NodeUse};
 
 /// Only jobs that are at least this much less important may be preempted.
 const PRIORITY_GAP: i64 = 10;
-/// Added to the distance for each allocation of a group evicted from the node beyond its `migrate.max_parallel`.
-const PARALLEL_PENALTY: f64 = 50.0;
 /// Members of an evicted gang that count toward the cost; it hardly grows beyond that.
 const COUNTED_MEMBERS: u32 = 256;
 
@@ -66,6 +65,11 @@ impl Evicted {
         }
         *self.by_group.entry((alloc.node, alloc.job_key(), alloc.group.clone())).or_default() += 1;
         self.gangs.extend(alloc.gang().map(|gang| (alloc.job_key(), Name::from(gang.name()))));
+    }
+
+    /// Counts the running allocations of the same group that are evicted from the node of `alloc`.
+    pub(super) fn beside(&self, alloc: &Alloc) -> u32 {
+        self.by_group.get(&(alloc.node, alloc.job_key(), alloc.group.clone())).copied().unwrap_or(0)
     }
 
     /// Returns the priority of every allocation that would be lost with `victims`.
@@ -226,30 +230,53 @@ impl GroupPass {
         evicted: &Evicted,
         candidates: &[Arc<Alloc>],
     ) -> Option<(Vec<Arc<Alloc>>, After)> {
-        let node = Arc::clone(cluster.node(row));
         if candidates.is_empty() {
             return None;
         }
-        let local = by_numa_node(&node, self.task_group(), candidates);
-        let (mut victims, mut used, picked) = std::iter::once(candidates)
+        let node = cluster.node(row);
+        let (stopping, running) =
+            candidates.split_at(candidates.partition_point(|alloc| importance(alloc).is_none()));
+        let staying = || {
+            let mut used = cluster.host_use(row);
+            stopping.iter().for_each(|alloc| used.remove(&Claim::of(alloc)));
+            used
+        };
+
+        let local = by_numa_node(node, self.task_group(), running);
+        let (mut victims, mut used, mut picked) = std::iter::once(running)
             .chain(local.iter().map(Vec::as_slice))
-            .filter_map(|among| self.free_exclusive(&node, cluster.host_use(row), among, request))
+            .filter_map(|among| self.free_exclusive(node, staying(), among, request))
             .min_by_key(|(victims, ..)| (highest_importance(victims), evicted.priorities(victims).len()))?;
-        let exclusive = picked.assigned.exclusive.as_deref();
-        let ask = Amounts::asked(self.ask(), self.ask().cpu_with_cores(exclusive));
-        let max = node.resources.max_allocs;
-        let room = Room { has: cluster.has(row), ask, max_allocs: if max == 0 { u32::MAX } else { max } };
-        let rest: Vec<Arc<Alloc>> = candidates
+        let room = self.room(cluster, row, &picked);
+        let rest: Vec<Arc<Alloc>> = running
             .iter()
             .filter(|alloc| victims.iter().all(|victim| victim.id != alloc.id))
             .cloned()
             .collect();
-        victims.extend(free_bandwidth(room.has, ask.mbits, &mut used, rest.clone())?);
+        victims.extend(free_bandwidth(room.has, room.ask.mbits, &mut used, rest.clone())?);
         let rest = rest.into_iter().filter(|alloc| victims.iter().all(|victim| victim.id != alloc.id));
         victims.extend(make_room(&room, &mut used, rest.collect(), evicted)?);
-        let counted = cluster.used(row).plus(ask);
+
+        // Only those of the stopping ones are awaited that are in the way, and the slowest only if the others do not suffice.
+        let mut stopping = stopping.to_vec();
+        stopping.sort_by_cached_key(|alloc| Reverse(alloc.task_group().map(TaskGroup::time_to_stop)));
+        let fits = |used: &NodeUse, picked: &Picked| self.room(cluster, row, picked).is_enough(used);
+        picked = self.spare(node, &mut used, &mut stopping, request, fits).unwrap_or(picked);
+        victims.extend(stopping);
+
+        let counted = cluster.used(row).plus(self.room(cluster, row, &picked).ask);
         let devices = DeviceTerms::new(picked.affinity, None);
         Some((victims, After { used: counted, picked, devices }))
+    }
+
+    fn room(&self, cluster: &Cluster<'_>, row: usize, picked: &Picked) -> Room {
+        let cpu_mhz = self.ask().cpu_with_cores(picked.assigned.exclusive.as_deref());
+        let max = cluster.node(row).resources.max_allocs;
+        Room {
+            has: cluster.has(row),
+            ask: Amounts::asked(self.ask(), cpu_mhz),
+            max_allocs: if max == 0 { u32::MAX } else { max },
+        }
     }
 
     /// Frees ports, cores and devices. Returns the victims, the node's use without them, and what is picked then.
@@ -271,7 +298,7 @@ impl GroupPass {
                 }
             }
         };
-        let picked = self.spare_holders(node, &mut used, &mut victims, request).unwrap_or(picked);
+        let picked = self.spare(node, &mut used, &mut victims, request, |_, _| true).unwrap_or(picked);
         Some((victims, used, picked))
     }
 
@@ -289,23 +316,24 @@ impl GroupPass {
         candidates
     }
 
-    /// Spares holders of ports, cores and devices that were not in the way after all; returns what is picked then.
-    fn spare_holders(
+    /// Spares the victims beside which ports, cores and devices can be picked, if the rest `fits`; returns what is picked then.
+    fn spare(
         &self,
         node: &model::Node,
         used: &mut NodeUse,
         victims: &mut Vec<Arc<Alloc>>,
         request: &Request,
+        fits: impl Fn(&NodeUse, &Picked) -> bool,
     ) -> Option<Picked> {
         let mut picked = None;
         victims.retain(|victim| {
             used.add(&Claim::of(victim));
             match pick(node, used, self.task_group(), request.id) {
-                Ok(again) => {
+                Ok(again) if fits(used, &again) => {
                     picked = Some(again);
                     false
                 }
-                Err(_) => {
+                _ => {
                     used.remove(&Claim::of(victim));
                     true
                 }
@@ -340,109 +368,4 @@ impl GroupPass {
 
 fn priority(alloc: &Alloc) -> i32 {
     i32::try_from(alloc.job.priority).unwrap_or(0)
-}
-
-/// A node's capacity and the resources requested from it.
-#[derive(Debug, Clone, Copy)]
-struct Room {
-    has: Amounts,
-    ask: Amounts,
-    max_allocs: u32,
-}
-
-impl Room {
-    fn is_enough(&self, used: &NodeUse) -> bool {
-        let wanted = used.amounts.plus(self.ask);
-        used.allocs < self.max_allocs && amounts_fit(self.has, wanted).is_ok()
-    }
-}
-
-/// Takes allocations until the ask fits, then spares those that are not needed.
-fn make_room(
-    room: &Room,
-    used: &mut NodeUse,
-    candidates: Vec<Arc<Alloc>>,
-    evicted: &Evicted,
-) -> Option<Vec<Arc<Alloc>>> {
-    if room.is_enough(used) {
-        return Some(Vec::new());
-    }
-    let before = used.clone();
-    let mut groups: BTreeMap<(Importance, bool), Vec<Candidate<'_>>> = BTreeMap::new();
-    for alloc in &candidates {
-        let candidate =
-            Candidate { alloc, claim: Claim::of(alloc), penalty: parallel_penalty(alloc, evicted) };
-        groups.entry((importance(alloc), alloc.gang().is_some())).or_default().push(candidate);
-    }
-    let mut chosen = Vec::new();
-    let mut needed = room.ask;
-    for mut group in groups.into_values() {
-        while !group.is_empty() && !room.is_enough(used) {
-            let candidate = group.remove(closest(&needed, &group)?);
-            used.remove(&candidate.claim);
-            needed = needed.minus(candidate.claim.amounts());
-            chosen.push(candidate);
-        }
-    }
-    if !room.is_enough(used) {
-        return None;
-    }
-    Some(spare(room, before, chosen))
-}
-
-/// A possible victim, with the values that every comparison needs.
-struct Candidate<'a> {
-    alloc: &'a Arc<Alloc>,
-    claim: Claim<'a>,
-    penalty: f64,
-}
-
-/// Keeps the stopping ones and then the farthest until the ask fits, and spares the rest.
-fn spare(room: &Room, mut used: NodeUse, mut chosen: Vec<Candidate<'_>>) -> Vec<Arc<Alloc>> {
-    chosen.sort_by(|left, right| distance(&room.ask, right).total_cmp(&distance(&room.ask, left)));
-    chosen.sort_by_key(|candidate| importance(candidate.alloc).is_some());
-    let mut kept = Vec::new();
-    for candidate in chosen {
-        if room.is_enough(&used) {
-            break;
-        }
-        used.remove(&candidate.claim);
-        kept.push(Arc::clone(candidate.alloc));
-    }
-    kept
-}
-
-fn closest(needed: &Amounts, group: &[Candidate<'_>]) -> Option<usize> {
-    let distances = group.iter().map(|candidate| distance(needed, candidate));
-    distances.enumerate().min_by(|left, right| left.1.total_cmp(&right.1)).map(|entry| entry.0)
-}
-
-/// Returns the distance between an allocation's size and the needed amounts.
-fn distance(needed: &Amounts, candidate: &Candidate<'_>) -> f64 {
-    let size = candidate.claim.amounts();
-    let part = |needed: u64, size: u64| {
-        if needed == 0 { 0.0 } else { (float(needed) - float(size)) / float(needed) }
-    };
-    let memory = part(needed.memory_mb, size.memory_mb);
-    let cpu = part(needed.cpu_mhz, size.cpu_mhz);
-    let disk = part(needed.disk_mb, size.disk_mb);
-    libm::sqrt(memory * memory + cpu * cpu + disk * disk) + candidate.penalty
-}
-
-fn parallel_penalty(alloc: &Alloc, evicted: &Evicted) -> f64 {
-    if evicted.by_group.is_empty() {
-        return 0.0;
-    }
-
-    let max =
-        alloc.task_group().and_then(|group| group.migrate.as_ref()).map_or(0, |migrate| migrate.max_parallel);
-    let there =
-        evicted.by_group.get(&(alloc.node, alloc.job_key(), alloc.group.clone())).copied().unwrap_or(0);
-    let max = u32::try_from(max).unwrap_or(0);
-    if max == 0 || there < max { 0.0 } else { f64::from(there + 1 - max) * PARALLEL_PENALTY }
-}
-
-#[expect(clippy::cast_precision_loss, reason = "MHz and MB are far below 2^53")]
-const fn float(number: u64) -> f64 {
-    number as f64
 }

@@ -2,20 +2,24 @@
 
 use std::cmp::Reverse;
 
-use model::Alloc;
+use model::{Alloc, StopReason, TaskGroup};
 
 /// The priority of work that is lost; none, which orders first, if it is stopping anyway.
 pub(crate) type Importance = Option<i64>;
 
 pub(crate) fn importance(victim: &Alloc) -> Importance {
-    (!victim.desired.is_terminal()).then_some(victim.job.priority)
+    // Only a hold of the queue keeps the room of a gang that restarts at its data.
+    let may_return = || victim.gang().is_some() && victim.task_group().is_some_and(TaskGroup::has_local_data);
+    // A leader of 0.3 evicts a stopping double, which then looks like the holder of its instance's disk.
+    let is_free = victim.desired.is_terminal() && victim.reason != StopReason::Reconnected && !may_return();
+    (!is_free).then_some(victim.job.priority)
 }
 
 pub(crate) fn highest_importance(victims: impl IntoIterator<Item: AsRef<Alloc>>) -> Importance {
     victims.into_iter().filter_map(|victim| importance(victim.as_ref())).max()
 }
 
-/// Orders victims of one importance: members of gangs go last, and otherwise the youngest job first.
+/// Orders victims of one priority: members of gangs go last, and otherwise the youngest job first.
 pub(super) fn dearness(victim: &Alloc) -> (bool, Reverse<u64>) {
     (victim.gang().is_some(), Reverse(victim.job.job_modify_index))
 }

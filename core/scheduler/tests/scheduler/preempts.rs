@@ -308,3 +308,45 @@ fn a_victim_that_was_told_to_stop_is_awaited_and_keeps_its_reason() {
     assert_eq!(Vec::from_iter(awaited.iter().map(|id| &*world.allocs[id])), ["old/0"]);
     assert_eq!(plan.preemptions, []);
 }
+
+#[test]
+fn stopping_work_is_awaited_only_where_it_is_in_the_way_and_the_slowest_last() {
+    let victims = |cpu: u32| {
+        let decided = decisions(&format!(
+            r#"{PREEMPTS}
+            node a cpu=2000
+            job fill service prio=10 cpu=1600
+            job slow service prio=20 cpu=200 {{"Group": {{"ShutdownDelay": 3600000000000}}}}
+            job quick service prio=50 cpu=200
+            alloc fill 0 a running
+            alloc slow 0 a running desired=stop
+            alloc quick 0 a running desired=stop
+            job urgent service prio=90 cpu={cpu}
+            eval urgent job-register"#
+        ));
+        ["fill", "slow", "quick"]
+            .into_iter()
+            .filter(|job| decided.contains(job))
+            .collect::<Vec<_>>()
+            .join(" ")
+    };
+    assert_eq!([200, 400, 1500, 1700].map(victims), ["quick", "slow quick", "fill", "fill quick"]);
+}
+
+#[test]
+fn a_stopping_member_of_a_gang_with_data_keeps_its_priority() {
+    for (is_sticky, expected) in [(true, "on a evicts fill/0"), (false, "on b evicts train/0")] {
+        let decided = decisions(&format!(
+            r#"{PREEMPTS}
+            node a cpu=2000
+            node b cpu=2000
+            job fill service prio=10 cpu=1800
+            job train batch prio=50 cpu=1800 {{"Group": {{"Gang": {{}}, "EphemeralDisk": {{"Sticky": {is_sticky}}}}}}}
+            alloc fill 0 a running
+            alloc train 0 b running desired=stop
+            job urgent service prio=90 cpu=1000
+            eval urgent job-register"#
+        ));
+        assert_eq!(decided, format!("place g[0] {expected}\n"));
+    }
+}
