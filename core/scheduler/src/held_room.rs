@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use model::{
     AllocId, Assigned, AssignedDevice, AssignedTask, Exclusive, GroupAsk, HeldRoom, Hold, Job, JobKind, Name,
-    NodeId, Placement, PlacementRun, Plan, Precedence, Share, StopReason, TaskGroup, Timestamp,
+    NodeId, PlacementRun, Plan, Precedence, Share, StopReason, TaskGroup, Timestamp,
 };
 use state::State;
 use state::tables::ActiveHold;
@@ -30,7 +30,7 @@ pub(crate) struct BindingHolds {
     of_queue: Vec<Arc<Hold>>,
     /// Those of instances that wait for the node with their data.
     of_data: Vec<Arc<Hold>>,
-    /// The nodes on which those do not bind a plan, since all that it places there returns to its own data.
+    /// The nodes on which those do not bind a plan, since it returns an instance to its own data there.
     homes: BTreeSet<NodeId>,
 }
 
@@ -68,8 +68,7 @@ impl BindingHolds {
         found
     }
 
-    /// Finds the holds that a plan has to respect. The replacement of a service's instance passes those of the queue, and an instance
-    /// that returns to its data passes those that guard the data of others on that node.
+    /// Finds the holds that a plan has to respect. The replacement of a service's instance passes those of the queue.
     pub(crate) fn of_plan(state: &State, plan: &Plan) -> Self {
         let Some(job) = state.job(&plan.job) else { return Self::default() };
         let mut holds = Self::of(state, job, plan.priority, state.now);
@@ -77,31 +76,13 @@ impl BindingHolds {
             return holds;
         }
 
-        let placements = || {
-            plan.placements
-                .iter()
-                .flat_map(|run| run.placements.iter().map(move |placement| (run, placement)))
-        };
         let instances = Instances::of(state, job);
-        if placements().any(|(run, placement)| instances.contains(&run.group, placement.index)) {
+        let replaces = |run: &PlacementRun| {
+            run.placements.iter().any(|placement| instances.contains(&run.group, placement.index))
+        };
+        if plan.placements.iter().any(replaces) {
             holds.of_queue.clear();
         }
-        let returns = |run: &PlacementRun, placement: &Placement| {
-            let previous =
-                placement.rare.as_ref().and_then(|rare| state.alloc(rare.previous)).map(AsRef::as_ref);
-            let job = state.job_version(&plan.job, run.job_version).unwrap_or(job);
-            let group = job.group(&run.group).filter(|group| group.may_have_home());
-            group.and_then(|group| state.preferred_node(job, group, placement.index, previous))
-                == Some(placement.node)
-        };
-        let is_guarded = |node| holds.of_data.iter().any(|hold| hold.on(node).is_some());
-        let guarded = placements().filter(|(_, placement)| is_guarded(placement.node));
-        let (mut homes, mut others) = (BTreeSet::new(), BTreeSet::new());
-        for (run, placement) in guarded {
-            let nodes = if returns(run, placement) { &mut homes } else { &mut others };
-            nodes.insert(placement.node);
-        }
-        holds.homes = &homes - &others;
         holds
     }
 
@@ -121,6 +102,16 @@ impl BindingHolds {
         let of_data =
             self.of_data.iter().filter(move |_| !self.passes_data_on(node)).map(|hold| (hold, true));
         of_queue.chain(of_data).filter_map(move |(hold, guards_data)| Some((hold.on(node)?, guards_data)))
+    }
+
+    /// Returns the nodes on which room is held for instances whose data is there.
+    pub(crate) fn guarded_nodes(&self) -> BTreeSet<NodeId> {
+        self.of_data.iter().flat_map(|hold| &hold.nodes).map(|room| room.node).collect()
+    }
+
+    /// Lets a plan pass the holds that guard data on a node.
+    pub(crate) fn pass_data_on(&mut self, node: NodeId) {
+        self.homes.insert(node);
     }
 
     /// Whether a plan passes the holds that guard data on a node. No other placement may be moved there.

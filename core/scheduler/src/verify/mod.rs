@@ -1,13 +1,13 @@
 //! Verifying a plan against a newer state, node by node, with repair through runners-up.
 
+mod homes;
 mod prefetch;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter::once;
 
 use model::{
-    Alloc, AllocId, AllocStop, Assigned, DesiredStatus, GroupAsk, Job, Node, NodeId, Placement, Plan,
-    StopReason, TaskGroup,
+    Alloc, AllocId, AllocStop, Assigned, GroupAsk, Job, Node, NodeId, Placement, Plan, StopReason, TaskGroup,
 };
 use state::State;
 use state::tables::CsiTable;
@@ -54,7 +54,7 @@ pub fn verify(state: &State, plan: Plan, in_flight: &[Plan]) -> Verified {
     let mut verified = trim(state, plan, in_flight);
     evict_whole_gangs(state, &mut verified.plan);
     // A victim that was told to stop is only awaited. Its reason decides what becomes of its disk, and an eviction would replace that.
-    let is_stopped = |id| state.alloc(id).is_some_and(|victim| victim.desired == DesiredStatus::Stop);
+    let is_stopped = |id| state.alloc(id).is_some_and(|victim| victim.desired.is_terminal());
     verified.plan.preemptions.retain(|preemption| !is_stopped(preemption.id));
     verified
 }
@@ -220,7 +220,7 @@ impl<'a> Verifier<'a> {
                 csi.take(placement.id, *node, job, group, placement.index);
             }
         }
-        Self {
+        let mut verifier = Self {
             state,
             plan,
             planned: None,
@@ -232,7 +232,9 @@ impl<'a> Verifier<'a> {
             holds: BindingHolds::of_plan(state, plan),
             csi,
             shared_ports: None,
-        }
+        };
+        verifier.let_returns_pass();
+        verifier
     }
 
     /// Whether all `count` placements are certain to be accepted where they are. What fits on a node together fits in any

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use model::{Eval, NodeId, Outcome};
-use scheduler::{InFlightPlans, Options, schedule, verify};
+use scheduler::{InFlightPlans, Options, Verified, schedule, verify};
 use serde_json::{Value, json};
 use state::Builder;
 
@@ -161,33 +161,40 @@ fn a_preemption_takes_filler_and_what_is_stopping_before_an_instance_that_has_re
     assert_eq!(victims, ["db/old", "fill/0"]);
 }
 
-#[test]
-fn a_return_to_data_lets_no_other_placement_of_its_plan_take_guarded_room() {
+/// Verifies a plan that `app` made before `db` began to wait for both nodes. Its first instance returns to `a` and grows; the second
+/// is new, and is put on `node` with `a` as its runner-up. Each node has 100 MB left beside the hold, and `a` another 100 from `app`.
+fn verified_beside_guards(memory: u32, node: &str) -> Verified {
     let (old, new) =
         (json!({ "Group": sticky() }), json!({ "Group": sticky(), "Task": { "Env": { "V": "2" } } }));
-    // `db` waits for `a` and `b`, where the old allocations of `big` are stopping. `app` returns to `a`, and grows.
     let world = |eval: &str| {
         World::parse(&format!(
-            "node a mem=2000\nnode b mem=2000\njob big service mem=800 count=2\n{STOPPING}
+            "node a mem=2000\nnode b mem=1900\njob big service mem=800 count=2\n{STOPPING}
              alloc big 1 b running desired=stop
              job db service count=2 mem=100 {old}\nalloc db 0 a running\nalloc db 1 b running
              version db count=2 mem=1800 {new}
-             job app service mem=100 {old}\nalloc app 0 a running\nversion app count=2 mem=250 {new}\n{eval}"
+             job app service mem=100 {old}\nalloc app 0 a running\nversion app count=2 mem={memory} {new}\n{eval}"
         ))
     };
     let waiting = run(&world("eval db job-register"), None).created;
     let before = world("eval app job-register");
     let mut plan = run(&before, None).plan;
-    let [a, b] = ["a", "b"].map(node_id);
-    let mut placements: Vec<_> = plan.placements.iter_mut().flat_map(|run| &mut run.placements).collect();
-    for (placement, node) in placements.iter_mut().zip([a, b]) {
-        (placement.node, placement.runners_up) = (node, [a].into_iter().collect());
-    }
-    assert_eq!(Vec::from_iter(placements.iter().map(|placement| placement.index)), [0, 1]);
+    let [_, second] = &mut plan.placements[0].placements[..] else { panic!("both instances are placed") };
+    (second.node, second.runners_up) = (node_id(node), [node_id("a")].into_iter().collect());
 
     let waiting = waiting.into_iter().map(|eval| Eval { create_index: 1000, ..eval });
     let state = waiting.fold(Builder::from_state(before.state), Builder::eval).build();
     assert_eq!(state.holds().flat_map(|held| &held.hold.nodes).count(), 2);
-    let verified = verify(&state, plan, &[]);
-    assert_eq!((verified.rejected, verified.repaired), ([(b, 1)].into(), 0));
+    verify(&state, plan, &[])
+}
+
+#[test]
+fn a_return_to_data_lets_no_other_placement_of_its_plan_take_guarded_room() {
+    let elsewhere = verified_beside_guards(250, "b");
+    assert_eq!((elsewhere.rejected, elsewhere.repaired), ([(node_id("b"), 1)].into(), 0));
+    assert!(verified_beside_guards(250, "a").plan.placements.is_empty());
+}
+
+#[test]
+fn it_passes_the_hold_if_the_other_placements_fit_beside_that() {
+    assert!(verified_beside_guards(150, "a").is_complete());
 }
