@@ -247,26 +247,28 @@ fn waits(state: &State, alloc: &Alloc) -> bool {
         })
 }
 
-/// Returns the evicted allocations that still occupy the room of `alloc`. A member of a gang may also have the room of any earlier member.
+/// Returns the evicted allocations that still occupy the room of `alloc`.
 fn victims(state: &State, alloc: &Alloc) -> Vec<AllocId> {
     if alloc.client != ClientStatus::Pending {
         return Vec::new();
     }
 
-    let mut members = Vec::new();
-    if let Some(gang) = alloc.gang() {
-        let stopping =
-            state.allocs_on_node(alloc.node).filter(|other| other.desired.is_terminal() && !has_ended(other));
-        let earlier =
-            stopping.filter(|other| other.create_index < alloc.create_index && gang.contains(&other.group));
-        members.extend(earlier.filter(|other| other.job_key() == alloc.job_key()).map(|other| other.id));
-    }
     state
-        .victims_of(alloc, members)
+        .victims_of(alloc, earlier_members(state, alloc).into_iter().chain(state.victims_of_its_plan(alloc)))
         .into_iter()
         .filter(|victim| !has_ended(victim))
         .map(|victim| victim.id)
         .collect()
+}
+
+/// Returns the earlier members of an allocation's gang that are stopping on its node. It may have the room of any of them.
+fn earlier_members(state: &State, alloc: &Alloc) -> Vec<AllocId> {
+    let Some(gang) = alloc.gang() else { return Vec::new() };
+    let stopping =
+        state.allocs_on_node(alloc.node).filter(|other| other.desired.is_terminal() && !has_ended(other));
+    let earlier =
+        stopping.filter(|other| other.create_index < alloc.create_index && gang.contains(&other.group));
+    earlier.filter(|other| other.job_key() == alloc.job_key()).map(|other| other.id).collect()
 }
 
 /// The job versions of a push, each once.

@@ -1,11 +1,13 @@
 //! Jobs that want the same cards: the choice of victims, the ways around a hold, and turns that are kept.
 
+use control::alloc_watch::{AllocWatch, Dirty};
 use model::{ClientStatus, Job, Name, Nanos, Update};
 use testkit::{big_node, node_id, with_gpus};
 
 use crate::dependencies::{after, chained, placed};
 use crate::farm::{Farm, as_service, gang, gpu_job, pinned, with_cpu};
 use crate::gangs::{preempting, with_rules};
+use crate::servers::register;
 
 fn at(priority: i64, job: Job) -> Job {
     Job { priority, ..job }
@@ -19,6 +21,20 @@ fn much_filler_is_evicted_before_one_service() {
     farm.submit(at(10, gpu_job("filler", 8, 1)));
     farm.submit(at(90, gpu_job("urgent", 1, 8)));
     assert_eq!(farm.running(), "serve urgent");
+}
+
+#[test]
+fn every_instance_that_has_cards_of_a_victim_waits_for_it() {
+    let mut farm = preempting(&[8]);
+    farm.submit(at(10, gpu_job("filler", 1, 6)));
+    let filler = farm.live("filler")[0].id;
+    register(&mut farm.cluster, at(90, gpu_job("urgent", 4, 2)), 100);
+
+    let push = AllocWatch::default().next(&farm.cluster.state, node_id(1), &Dirty::Anything).unwrap();
+    let waiting = push.allocs.iter().filter(|alloc| alloc.victims == [filler]);
+    let mut waiting: Vec<_> = waiting.map(|alloc| alloc.index).collect();
+    waiting.sort_unstable();
+    assert_eq!(waiting, [1, 2, 3], "the first has the two cards that were free");
 }
 
 #[test]

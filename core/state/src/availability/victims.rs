@@ -8,12 +8,12 @@ use model::{Alloc, AllocId};
 use crate::State;
 
 impl State {
-    /// Returns the allocations on its node that `alloc` displaces, ended or not; `members` are earlier ones of its gang. Those that
+    /// Returns the allocations on its node that `alloc` displaces, ended or not; `others` are further ones whose room it may have. Those that
     /// it replaces or evicts may have been waiting for victims of their own.
     #[must_use]
-    pub fn victims_of(&self, alloc: &Alloc, members: impl IntoIterator<Item = AllocId>) -> Vec<&Arc<Alloc>> {
+    pub fn victims_of(&self, alloc: &Alloc, others: impl IntoIterator<Item = AllocId>) -> Vec<&Arc<Alloc>> {
         let inherited = self.lineage(alloc.previous).flat_map(|previous| evicted_by(previous));
-        let mut queue: Vec<AllocId> = evicted_by(alloc).chain(inherited).chain(members).collect();
+        let mut queue: Vec<AllocId> = evicted_by(alloc).chain(inherited).chain(others).collect();
 
         let (mut seen, mut victims) = (BTreeSet::new(), Vec::new());
         while let Some(id) = queue.pop() {
@@ -26,6 +26,20 @@ impl State {
             }
         }
         victims
+    }
+
+    /// Returns the victims of those that the plan of `alloc` placed on its node before it, as long as anything is stopping there. It
+    /// may have what they left over.
+    #[must_use]
+    pub fn victims_of_its_plan(&self, alloc: &Alloc) -> Vec<AllocId> {
+        if self.columns().node(alloc.node).is_none_or(|row| row.stopping_allocs == 0) {
+            return Vec::new();
+        }
+
+        let turn = |alloc: &Alloc| (alloc.job.group_position(&alloc.group), alloc.index);
+        let preemptors = self.allocs_on_node(alloc.node).filter(|other| evicted_by(other).next().is_some());
+        let earlier = preemptors.filter(|other| other.eval == alloc.eval && turn(other) < turn(alloc));
+        earlier.flat_map(|other| evicted_by(other)).collect()
     }
 }
 

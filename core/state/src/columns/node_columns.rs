@@ -39,6 +39,8 @@ pub struct NodeRow {
     pub used: Room,
     /// Allocations that hold room.
     pub allocs: u32,
+    /// Those of them that were told to stop.
+    pub stopping_allocs: u32,
     /// The number of times that the slot was given to another node.
     pub generation: u32,
 }
@@ -88,6 +90,7 @@ impl NodeColumns {
             capacity: chunk.capacity.at(row),
             used: chunk.used.at(row),
             allocs: chunk.allocs[row],
+            stopping_allocs: chunk.stopping_allocs[row],
             generation: chunk.generation[row],
         })
     }
