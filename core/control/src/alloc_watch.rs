@@ -247,14 +247,14 @@ fn waits(state: &State, alloc: &Alloc) -> bool {
         })
 }
 
-/// Returns the evicted allocations that still occupy the room of `alloc`.
+/// Returns the evicted or stopped allocations that still occupy the room of `alloc`.
 fn victims(state: &State, alloc: &Alloc) -> Vec<AllocId> {
     if alloc.client != ClientStatus::Pending {
         return Vec::new();
     }
 
     state
-        .victims_of(alloc, earlier_members(state, alloc).into_iter().chain(state.victims_of_its_plan(alloc)))
+        .victims_of(alloc, earlier_members(state, alloc).into_iter().chain(state.also_displaced_by(alloc)))
         .into_iter()
         .filter(|victim| !has_ended(victim))
         .map(|victim| victim.id)

@@ -5,7 +5,7 @@ use model::{ClientStatus, Job, Name, Nanos, Update};
 use testkit::{big_node, node_id, with_gpus};
 
 use crate::dependencies::{after, chained, placed};
-use crate::farm::{Farm, as_service, gang, gpu_job, pinned, with_cpu};
+use crate::farm::{Farm, as_service, cpu_only, gang, gpu_job, pinned, with_cpu};
 use crate::gangs::{preempting, with_rules};
 use crate::servers::register;
 
@@ -35,6 +35,22 @@ fn every_instance_that_has_cards_of_a_victim_waits_for_it() {
     let mut waiting: Vec<_> = waiting.map(|alloc| alloc.index).collect();
     waiting.sort_unstable();
     assert_eq!(waiting, [1, 2, 3], "the first has the two cards that were free");
+}
+
+#[test]
+fn a_renamed_group_waits_for_the_old_one_only_where_it_has_its_cards() {
+    for (cards, waits) in [(2, true), (0, false)] {
+        let mut farm = Farm::new(&[2]);
+        farm.submit(as_service(gpu_job("serve", 1, 2)));
+        let old = farm.live("serve")[0].id;
+        let mut job = as_service(if cards > 0 { gpu_job("serve", 1, cards) } else { cpu_only("serve", 1) });
+        job.task_groups[0].name = "renamed".to_owned();
+        register(&mut farm.cluster, job, 100);
+
+        let push = AllocWatch::default().next(&farm.cluster.state, node_id(1), &Dirty::Anything).unwrap();
+        let new = push.allocs.iter().find(|alloc| alloc.id != old).unwrap();
+        assert_eq!(new.victims == [old], waits);
+    }
 }
 
 #[test]

@@ -4,7 +4,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::{AssignedDevice, Name};
+use crate::{AssignedDevice, Name, Share};
 
 /// The resources assigned to one allocation.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
@@ -16,6 +16,22 @@ pub struct Assigned {
     pub exclusive: Option<Box<Exclusive>>,
     /// Whether its tasks may take up to their `memory_max`: the cluster, or its pool, allowed it.
     pub memory_max: bool,
+}
+
+impl Assigned {
+    /// Whether two allocations of one node have the same port or core, or more of a device than there is.
+    #[must_use]
+    pub fn collides_with(&self, other: &Self) -> bool {
+        let has_port = |port: &AssignedPort| {
+            self.ports.iter().any(|own| own.value == port.value && own.host_ip == port.host_ip)
+        };
+        let has_hardware = |task: &AssignedTask| self.tasks().any(|own| own.collides_with(task));
+        other.ports.iter().any(has_port) || other.tasks().any(has_hardware)
+    }
+
+    fn tasks(&self) -> impl Iterator<Item = &AssignedTask> {
+        self.exclusive.iter().flat_map(|exclusive| &exclusive.tasks)
+    }
 }
 
 /// A port that an allocation holds.
@@ -54,4 +70,15 @@ pub struct AssignedTask {
     pub cpu_shares: u32,
     /// Devices.
     pub devices: Vec<AssignedDevice>,
+}
+
+impl AssignedTask {
+    fn collides_with(&self, other: &Self) -> bool {
+        let overbook = |own: &AssignedDevice, theirs: &AssignedDevice| {
+            own.per_instance() > Share::WHOLE.saturating_sub(theirs.per_instance())
+                && own.ids.iter().any(|id| theirs.ids.contains(id))
+        };
+        self.cores.iter().any(|core| other.cores.contains(core))
+            || self.devices.iter().any(|own| other.devices.iter().any(|theirs| overbook(own, theirs)))
+    }
 }

@@ -1,4 +1,4 @@
-//! Evicted allocations that have to end before another one starts in their room.
+//! Evicted or stopped allocations that have to end before another one starts in their room.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -28,18 +28,28 @@ impl State {
         victims
     }
 
-    /// Returns the victims of those that the plan of `alloc` placed on its node before it, as long as anything is stopping there. It
-    /// may have what they left over.
+    /// Returns further allocations whose room `alloc` may have, as long as anything is stopping on its node: those that stop on its
+    /// ports, cores or devices, and the victims of what its plan placed there before it.
     #[must_use]
-    pub fn victims_of_its_plan(&self, alloc: &Alloc) -> Vec<AllocId> {
+    pub fn also_displaced_by(&self, alloc: &Alloc) -> Vec<AllocId> {
         if self.columns().node(alloc.node).is_none_or(|row| row.stopping_allocs == 0) {
             return Vec::new();
         }
 
         let turn = |alloc: &Alloc| (alloc.job.group_position(&alloc.group), alloc.index);
-        let preemptors = self.allocs_on_node(alloc.node).filter(|other| evicted_by(other).next().is_some());
-        let earlier = preemptors.filter(|other| other.eval == alloc.eval && turn(other) < turn(alloc));
-        earlier.flat_map(|other| evicted_by(other)).collect()
+        let mut displaced = Vec::new();
+        for other in self.allocs_on_node(alloc.node).filter(|other| other.id != alloc.id) {
+            if other.desired.is_terminal()
+                && !other.client_terminal()
+                && other.assigned.collides_with(&alloc.assigned)
+            {
+                displaced.push(other.id);
+            }
+            if evicted_by(other).next().is_some() && other.eval == alloc.eval && turn(other) < turn(alloc) {
+                displaced.extend(evicted_by(other));
+            }
+        }
+        displaced
     }
 }
 
