@@ -10,6 +10,8 @@
 //!
 //! Limits: [`MAX_DIRTY`] changed allocations are looked at one by one.
 
+mod neighbours;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -17,6 +19,8 @@ use model::link::{AllocPush, Assignment, DiskNeed};
 use model::{Alloc, AllocId, ClientStatus, DesiredStatus, Job, NodeId};
 use state::storage::Retention;
 use state::{Change, News, Snapshot, State};
+
+use self::neighbours::Neighbours;
 
 /// Allocations that are noted as changed; with more, all of the node's are looked at.
 pub const MAX_DIRTY: usize = 4_096;
@@ -116,6 +120,8 @@ pub struct AllocWatch {
     allocs: BTreeMap<AllocId, u64>,
     /// Those that it was told to hold back.
     waiting: BTreeSet<AllocId>,
+    /// Those that the servers took for lost. They hold no room, but may still run.
+    lost: BTreeSet<AllocId>,
     /// The disks that it was told to keep.
     disks: BTreeMap<AllocId, DiskNeed>,
     /// Whether it was told that its node is ineligible.
@@ -148,6 +154,7 @@ impl AllocWatch {
     fn some(&mut self, snapshot: &Snapshot, node: NodeId, ids: &BTreeSet<AllocId>) -> Option<AllocPush> {
         let mut jobs = JobTable::default();
         let mut push = AllocPush { index: snapshot.index, ..AllocPush::default() };
+        let neighbours = self.neighbours(snapshot, node, ids.iter().copied());
         for &id in ids {
             let Some(alloc) = snapshot.alloc(id).filter(|alloc| alloc.node == node) else {
                 self.waiting.remove(&id);
@@ -161,7 +168,7 @@ impl AllocWatch {
             let news = before != Some(alloc.alloc_modify_index) || goes_on;
             if news && is_assigned(alloc, before.is_some()) {
                 push.report |= is_presumed(alloc);
-                push.allocs.push(assignment(snapshot, alloc, waits, &mut jobs));
+                push.allocs.push(assignment(snapshot, alloc, waits, &neighbours, &mut jobs));
             }
         }
         push.jobs = jobs.jobs;
@@ -185,6 +192,7 @@ impl AllocWatch {
             push.cluster = Arc::clone(&snapshot.cluster_id);
         }
         let mut present = BTreeMap::new();
+        let neighbours = self.neighbours(snapshot, node, snapshot.allocs_on_node(node).map(|alloc| alloc.id));
         for alloc in snapshot.allocs_on_node(node) {
             present.insert(alloc.id, alloc.alloc_modify_index);
             let (waits, goes_on) = self.hold(snapshot, alloc);
@@ -193,7 +201,7 @@ impl AllocWatch {
             }
             if is_assigned(alloc, self.allocs.contains_key(&alloc.id)) {
                 push.report |= is_presumed(alloc);
-                push.allocs.push(assignment(snapshot, alloc, waits, &mut jobs));
+                push.allocs.push(assignment(snapshot, alloc, waits, &neighbours, &mut jobs));
             } else if push.complete {
                 push.ended.push(alloc.id);
             }
@@ -226,6 +234,21 @@ impl AllocWatch {
         self.disks.iter().map(|(id, need)| (*id, *need)).collect()
     }
 
+    /// Notes which allocations are lost now that some have `changed`, and returns those of the node.
+    fn neighbours<'a>(
+        &mut self,
+        state: &'a State,
+        node: NodeId,
+        changed: impl Iterator<Item = AllocId>,
+    ) -> Neighbours<'a> {
+        let is_lost = |id: &AllocId| state.alloc(*id).is_some_and(|alloc| alloc.client == ClientStatus::Lost);
+        self.lost.retain(is_lost);
+        self.lost.extend(changed.filter(is_lost));
+
+        let any_stops = state.columns().node(node).is_some_and(|row| row.stopping_allocs > 0);
+        Neighbours::new(state, node, any_stops || !self.lost.is_empty())
+    }
+
     /// Whether an allocation waits for what it replaces, and whether it does so no more.
     fn hold(&mut self, state: &State, alloc: &Alloc) -> (bool, bool) {
         let waits = waits(state, alloc);
@@ -245,30 +268,6 @@ fn waits(state: &State, alloc: &Alloc) -> bool {
                 && previous.node != alloc.node
                 && (is_heard || state.awaits_own_stop(previous))
         })
-}
-
-/// Returns the evicted or stopped allocations that still occupy the room of `alloc`.
-fn victims(state: &State, alloc: &Alloc) -> Vec<AllocId> {
-    if alloc.client != ClientStatus::Pending {
-        return Vec::new();
-    }
-
-    state
-        .victims_of(alloc, earlier_members(state, alloc).into_iter().chain(state.also_displaced_by(alloc)))
-        .into_iter()
-        .filter(|victim| !has_ended(victim))
-        .map(|victim| victim.id)
-        .collect()
-}
-
-/// Returns the earlier members of an allocation's gang that are stopping on its node. It may have the room of any of them.
-fn earlier_members(state: &State, alloc: &Alloc) -> Vec<AllocId> {
-    let Some(gang) = alloc.gang() else { return Vec::new() };
-    let stopping =
-        state.allocs_on_node(alloc.node).filter(|other| other.desired.is_terminal() && !has_ended(other));
-    let earlier =
-        stopping.filter(|other| other.create_index < alloc.create_index && gang.contains(&other.group));
-    earlier.filter(|other| other.job_key() == alloc.job_key()).map(|other| other.id).collect()
 }
 
 /// The job versions of a push, each once.
@@ -304,7 +303,13 @@ fn is_assigned(alloc: &Alloc, knows: bool) -> bool {
     !has_ended(alloc) || (knows && alloc.desired.is_terminal())
 }
 
-fn assignment(state: &State, alloc: &Alloc, waits: bool, jobs: &mut JobTable) -> Assignment {
+fn assignment(
+    state: &State,
+    alloc: &Alloc,
+    waits: bool,
+    neighbours: &Neighbours<'_>,
+    jobs: &mut JobTable,
+) -> Assignment {
     Assignment {
         id: alloc.id,
         job: jobs.position(&alloc.job),
@@ -314,7 +319,7 @@ fn assignment(state: &State, alloc: &Alloc, waits: bool, jobs: &mut JobTable) ->
         assigned: alloc.assigned.clone(),
         previous: alloc.previous,
         earlier: state.lineage(alloc.previous).skip(1).map(|earlier| earlier.id).collect(),
-        victims: victims(state, alloc),
+        victims: neighbours.in_the_way_of(alloc),
         roster: state.roster_of(alloc).filter(|_| !alloc.is_terminal()).cloned(),
         deployment: (!alloc.deployment.is_none()).then(|| alloc.is_canary()),
         no_shutdown_delay: alloc.transition().no_shutdown_delay.unwrap_or(false),

@@ -1,5 +1,6 @@
 //! Tests of the pushes that a watch makes for its client.
 
+use model::AssignedPort;
 use state::Builder;
 use testkit::{alloc, alloc_id, job, node};
 
@@ -170,6 +171,31 @@ fn a_replacement_inherits_the_victims_that_still_run() {
 
     let expected = [running.id];
     let state = Builder::new().node(node.clone()).alloc(running).alloc(ended).alloc(first.clone()).build();
-    assert_eq!(victims(&state, &first), expected);
-    assert_eq!(victims(&state, &second), expected);
+    let neighbours = Neighbours::new(&state, node.id, true);
+    assert_eq!(neighbours.in_the_way_of(&first), expected);
+    assert_eq!(neighbours.in_the_way_of(&second), expected);
+}
+
+#[test]
+fn a_later_push_names_a_lost_allocation_on_the_same_port() {
+    let (job, node) = (Arc::new(job("web")), node(1));
+    let with_port = |number: u32, value| {
+        let mut alloc = Alloc { create_index: number.into(), ..alloc(&job, number, &node) };
+        let (label, host_ip, host_network) = Default::default();
+        alloc.assigned.ports =
+            Box::new([AssignedPort { label, value, to: 0, host_ip, host_network, reserved: true }]);
+        alloc
+    };
+    let lost = Alloc { desired: DesiredStatus::Stop, client: ClientStatus::Lost, ..with_port(1, 80) };
+    let before = Builder::new().node(node.clone()).alloc(lost);
+    let mut watch = AllocWatch::default();
+    watch.next(&Arc::new(before.clone().build()), node.id, &Dirty::Anything).unwrap();
+
+    let new = [with_port(2, 80), with_port(3, 81)].map(|new| Alloc { client: ClientStatus::Pending, ..new });
+    let push = watch.next(&Arc::new(before.allocs(new).build()), node.id, &ids(&[2, 3])).unwrap();
+    let victims: BTreeMap<_, _> = push.allocs.into_iter().map(|alloc| (alloc.id, alloc.victims)).collect();
+    assert_eq!(
+        victims,
+        [(alloc_id("web", 2), vec![alloc_id("web", 1)]), (alloc_id("web", 3), vec![])].into()
+    );
 }

@@ -1,7 +1,7 @@
 //! Jobs that want the same cards: the choice of victims, the ways around a hold, and turns that are kept.
 
 use control::alloc_watch::{AllocWatch, Dirty};
-use model::{ClientStatus, Job, Name, Nanos, Update};
+use model::{ClientStatus, Job, Name, Nanos, TaskGroup, Update};
 use testkit::{big_node, node_id, with_gpus};
 
 use crate::dependencies::{after, chained, placed};
@@ -50,6 +50,34 @@ fn a_renamed_group_waits_for_the_old_one_only_where_it_has_its_cards() {
         let push = AllocWatch::default().next(&farm.cluster.state, node_id(1), &Dirty::Anything).unwrap();
         let new = push.allocs.iter().find(|alloc| alloc.id != old).unwrap();
         assert_eq!(new.victims == [old], waits);
+    }
+}
+
+/// Registers a job on a node of 40,000 MHz. Returns how many allocations each new one is told to wait for, by its group.
+fn waits_of(mut farm: Farm, job: Job) -> Vec<(String, usize)> {
+    register(&mut farm.cluster, job, 100);
+    let push = AllocWatch::default().next(&farm.cluster.state, node_id(1), &Dirty::Anything).unwrap();
+    let is_new = |id| farm.cluster.state.alloc(id).is_some_and(|alloc| alloc.client == ClientStatus::Pending);
+    let new = push.allocs.iter().filter(|alloc| is_new(alloc.id));
+    let mut waits: Vec<_> = new.map(|alloc| (alloc.group.to_string(), alloc.victims.len())).collect();
+    waits.sort();
+    waits
+}
+
+/// A service with the groups `a` and `b`, of so many thousand MHz.
+fn of_two_groups(sizes: [i64; 2]) -> Job {
+    let sized = |size: i64| with_cpu(as_service(cpu_only("app", 1)), size * 1_000);
+    let group = |name: &str, size| TaskGroup { name: name.to_owned(), ..sized(size).task_groups[0].clone() };
+    Job { task_groups: vec![group("a", sizes[0]), group("b", sizes[1])].into(), ..sized(1) }
+}
+
+#[test]
+fn a_group_that_grows_waits_for_another_only_if_it_needs_its_room() {
+    for (size, awaited) in [(30, 2), (9, 0)] {
+        let mut farm = Farm::new(&[0]);
+        farm.submit(of_two_groups([30, 5]));
+        let waits = waits_of(farm, of_two_groups([5, size]));
+        assert_eq!(waits, [("a".to_owned(), 0), ("b".to_owned(), awaited)]);
     }
 }
 

@@ -1,4 +1,4 @@
-//! Evicted or stopped allocations that have to end before another one starts in their room.
+//! Evicted allocations that have to end before another one starts in their room.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -26,30 +26,6 @@ impl State {
             }
         }
         victims
-    }
-
-    /// Returns further allocations whose room `alloc` may have, as long as anything is stopping on its node: those that stop on its
-    /// ports, cores or devices, and the victims of what its plan placed there before it.
-    #[must_use]
-    pub fn also_displaced_by(&self, alloc: &Alloc) -> Vec<AllocId> {
-        if self.columns().node(alloc.node).is_none_or(|row| row.stopping_allocs == 0) {
-            return Vec::new();
-        }
-
-        let turn = |alloc: &Alloc| (alloc.job.group_position(&alloc.group), alloc.index);
-        let mut displaced = Vec::new();
-        for other in self.allocs_on_node(alloc.node).filter(|other| other.id != alloc.id) {
-            if other.desired.is_terminal()
-                && !other.client_terminal()
-                && other.assigned.collides_with(&alloc.assigned)
-            {
-                displaced.push(other.id);
-            }
-            if evicted_by(other).next().is_some() && other.eval == alloc.eval && turn(other) < turn(alloc) {
-                displaced.extend(evicted_by(other));
-            }
-        }
-        displaced
     }
 }
 
