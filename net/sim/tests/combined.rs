@@ -197,3 +197,8 @@ fn a_move_under_a_failed_deployment_may_wait_for_its_client() {
         assert_eq!(run(seed, Clocks::Right, false).violation, None, "{seed}");
     }
 }
+
+#[test]
+fn an_instance_that_is_placed_after_one_of_a_higher_index_waits_for_its_victim() {
+    assert_eq!(run(1_372_444, Clocks::Right, false).violation, None);
+}

@@ -1,9 +1,11 @@
-//! Under contention, only far less important work is evicted, and no job takes quota that is held for one ahead (`help queue`).
+//! Under contention, only far less important work is evicted, nothing starts in its room before it has ended, and no job takes quota
+//! that is held for one ahead (`help queue`).
 
-use model::{Alloc, Job};
+use model::{Alloc, ClientStatus, DesiredStatus, Job};
+use state::columns::Room;
 use state::{Change, Command};
 
-use super::Verdict;
+use super::{Scene, Verdict};
 use crate::combined::servers::{Commit, Decision};
 use crate::combined::setup::QUOTA_MHZ;
 
@@ -23,6 +25,27 @@ pub(super) fn check_victims(Decision { state, outcome, .. }: &Decision) -> Verdi
         )),
         None => Ok(()),
     }
+}
+
+/// What its own job stops may run on beside the job's other instances, so it does not count.
+pub(super) fn check_room_of_victims(scene: &Scene<'_>) -> Verdict {
+    for host in scene.hosts {
+        let running = host.running(scene.now).filter_map(|(id, _)| scene.state.alloc(id));
+        let running: Vec<_> = running
+            .filter(|alloc| alloc.desired != DesiredStatus::Stop)
+            .filter(|alloc| matches!(alloc.client, ClientStatus::Pending | ClientStatus::Running))
+            .collect();
+        let Some(victim) = running.iter().find(|alloc| alloc.desired == DesiredStatus::Evict) else {
+            continue;
+        };
+
+        let used = running.iter().fold(Room::default(), |sum, alloc| sum.plus(&Room::of_alloc(alloc)));
+        let has = Room::of_node(&host.node);
+        if used.cpu_mhz > has.cpu_mhz || used.memory_mb > has.memory_mb {
+            return Err(format!("work has started in the room of {}, which still runs", victim.name()));
+        }
+    }
+    Ok(())
 }
 
 pub(super) fn check_quota_order(commit: &Commit) -> Verdict {

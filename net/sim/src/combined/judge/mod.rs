@@ -76,6 +76,7 @@ impl Judge {
         self.writers.check(scene)?;
         self.losses.check(scene)?;
         cut_off::check_poststops(scene)?;
+        contention::check_room_of_victims(scene)?;
         self.data.write(scene, storage)
     }
 
