@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use model::{
     AllocId, Assigned, AssignedDevice, AssignedTask, Exclusive, GroupAsk, HeldRoom, Hold, Job, JobKind, Name,
-    NodeId, PlacementRun, Plan, Precedence, Share, StopReason, TaskGroup, Timestamp,
+    Nanos, NodeId, PlacementRun, Plan, Precedence, Share, StopReason, TaskGroup, Timestamp,
 };
 use state::State;
 use state::tables::ActiveHold;
@@ -17,6 +17,7 @@ use crate::backfill::longest_stay;
 use crate::feasible::{GroupFilter, in_scope};
 use crate::fits::amounts_fit;
 use crate::lazy_use::LazyUse;
+use crate::place::may_evict;
 use crate::usage::{Amounts, Claim};
 
 /// The holder of what is kept free. No allocation has this id.
@@ -46,20 +47,12 @@ impl BindingHolds {
     }
 
     fn ahead_or_behind(state: &State, job: &Job, priority: u8, now: Timestamp, is_ahead: bool) -> Self {
-        if job.kind() == JobKind::System || state.holds().next().is_none() {
-            return Self::default();
+        let mut holds = holds_of_others(state, job, priority, is_ahead);
+        if !holds.is_empty() {
+            let stay = longest_stay(state, job);
+            holds.retain(|held| !held.hold.allows_backfill(now, stay));
         }
 
-        let stay = longest_stay(state, job);
-        let own = Precedence::of(job, priority);
-        let is_own = |holder: &Job| holder.id == job.id && holder.namespace == job.namespace;
-        let sticky = state.config.queue().fair_share && !state.holds().any(|held| is_own(held.job));
-        let holds = state.holds().filter(|held| {
-            !is_own(held.job)
-                && held.precedence.binds(&own, sticky) == is_ahead
-                && !held.hold.allows_backfill(now, stay)
-                && !makes_way_for(state, job, held)
-        });
         let mut found = Self::default();
         for held in holds {
             let list = if held.guards_data { &mut found.of_data } else { &mut found.of_queue };
@@ -118,6 +111,40 @@ impl BindingHolds {
     pub(crate) fn passes_data_on(&self, node: NodeId) -> bool {
         self.homes.contains(&node)
     }
+}
+
+/// Returns the holds of the jobs that are ahead of `job`, or of those behind it.
+fn holds_of_others<'a>(state: &'a State, job: &Job, priority: u8, is_ahead: bool) -> Vec<ActiveHold<'a>> {
+    if job.kind() == JobKind::System || state.holds().next().is_none() {
+        return Vec::new();
+    }
+
+    let own = Precedence::of(job, priority);
+    let is_own = |holder: &Job| holder.id == job.id && holder.namespace == job.namespace;
+    let sticky = state.config.queue().fair_share && !state.holds().any(|held| is_own(held.job));
+    let holds = state.holds().filter(|held| {
+        !is_own(held.job)
+            && held.precedence.binds(&own, sticky) == is_ahead
+            && !makes_way_for(state, job, held)
+    });
+    holds.collect()
+}
+
+/// Returns the held nodes on which a job that backfills would end too late if it had to wait for a victim's `shutdown_delay`.
+pub(crate) fn too_slow_to_clear(state: &State, job: &Job, priority: u8, now: Timestamp) -> Vec<NodeId> {
+    let holds = holds_of_others(state, job, priority, true);
+    let Some(stay) = holds.first().and_then(|_| longest_stay(state, job)) else { return Vec::new() };
+    let is_slow = |hold: &Hold, node| {
+        let victims = state.allocs_on_node(node).filter(|alloc| {
+            !alloc.client_terminal() && may_evict(&state.config, job.kind(), job.priority, alloc.job.priority)
+        });
+        let delay =
+            victims.filter_map(|alloc| alloc.task_group()).map(TaskGroup::longest_shutdown_delay).max();
+        delay.is_some_and(|delay| !hold.allows_backfill(now, Some(Nanos(stay.0.saturating_add(delay.0)))))
+    };
+    let backfilled = holds.iter().map(|held| held.hold).filter(|hold| hold.allows_backfill(now, Some(stay)));
+    let nodes = backfilled.flat_map(|hold| hold.nodes.iter().map(move |room| (hold, room.node)));
+    nodes.filter(|(hold, node)| is_slow(hold, *node)).map(|(_, node)| node).collect()
 }
 
 /// Whether a rebalance moves a job onto a held node in order to clear another for the holder.

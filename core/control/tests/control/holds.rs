@@ -8,6 +8,7 @@ use model::{ClientStatus, Job, Nanos};
 
 use crate::dependencies::{chained, placed};
 use crate::farm::{Farm, as_service, gang, gpu_job, lasting, pinned, with_cpu};
+use crate::gangs::preempting;
 use crate::quotas::{allow, hold};
 
 /// One node of four cards, all busy; `large` needs all four and `late1` and `late2` are behind it.
@@ -100,6 +101,23 @@ fn a_shutdown_delay_counts_toward_the_time_of_work_that_would_backfill() {
 
     farm.submit(slow);
     farm.expect("a2 a3 a4", "large(1) late1 late2 slow");
+}
+
+#[test]
+fn so_does_that_of_its_victims() {
+    for (delay, running) in [(20, "first short"), (40, "filler first")] {
+        let mut farm = preempting(&[4]);
+        let mut filler = Job { priority: 10, ..as_service(gpu_job("filler", 1, 2)) };
+        filler.task_groups[0].shutdown_delay = Some(Nanos::from_mins(delay));
+        farm.submit(lasting(gpu_job("first", 1, 2), 60));
+        farm.submit(filler);
+        farm.submit(gpu_job("large", 1, 4));
+        farm.submit(lasting(gpu_job("short", 1, 2), 30));
+        assert_eq!(farm.running(), running);
+
+        farm.stop("large");
+        assert_eq!(farm.running(), "first short");
+    }
 }
 
 #[test]

@@ -9,13 +9,15 @@ use super::placer::Placer;
 use super::preempt::Evicted;
 use super::request::Request;
 use super::tally::Verdict;
-use crate::held_room::{BindingHolds, Instances, KeptFree};
+use crate::held_room::{BindingHolds, Instances, KeptFree, too_slow_to_clear};
 
 /// The room that a plan leaves to jobs that are ahead in the queue.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Holds {
     rows: Arc<[(usize, KeptFree)]>,
     instances: Arc<Instances>,
+    /// The rows on which the job backfills only in free room.
+    slow_rows: Arc<[usize]>,
 }
 
 impl Holds {
@@ -40,8 +42,13 @@ impl Placer<'_> {
             Some((self.cluster.row(room.node)?, KeptFree::of(snapshot, room, guards_data)?))
         });
         let rows: Vec<_> = rows.collect();
-        if !rows.is_empty() {
-            self.holds = Holds { rows: rows.into(), instances: Arc::new(Instances::of(snapshot, job)) };
+        let slow = too_slow_to_clear(snapshot, job, self.eval.priority, now);
+        if !rows.is_empty() || !slow.is_empty() {
+            self.holds = Holds {
+                rows: rows.into(),
+                instances: Arc::new(Instances::of(snapshot, job)),
+                slow_rows: slow.into_iter().filter_map(|node| self.cluster.row(node)).collect(),
+            };
             self.keep_free(true, |_| true);
         }
     }
@@ -59,7 +66,7 @@ impl Placer<'_> {
     /// Returns the rows on which a placement evicts nothing, since a holder counts on the room of those victims.
     pub(super) fn spared_rows(&self, group: &str, request: &Request) -> BTreeSet<usize> {
         if !self.holds.exempt(group, request.index) {
-            return self.held_rows();
+            return self.held_rows().into_iter().chain(self.holds.slow_rows.iter().copied()).collect();
         }
         let guarded = self.holds.rows.iter().filter(|(_, kept)| kept.guards_data).map(|(row, _)| *row);
         guarded.filter(|row| Some(self.cluster.id(*row)) != request.preferred).collect()
