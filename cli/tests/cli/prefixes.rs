@@ -64,3 +64,22 @@ fn a_name_is_not_sent_as_a_prefix() {
     let (ran, _) = run_on(&["alloc", "logs"], "GET /v1/allocations", [&[], &[]], "shop");
     assert!(ran.err.contains("job allocs -address=") && ran.err.contains(" shop' lists"), "{}", ran.err);
 }
+
+#[test]
+fn a_token_that_may_not_list_jobs_names_one_by_its_whole_id() {
+    let parameterized = r#"{"ID":"build","ParameterizedJob":{}}"#;
+    for (status, job, code) in [
+        (200, parameterized, 0),
+        (403, "Permission denied", 0),
+        (200, r#"{"ID":"build"}"#, 1),
+        (404, "job not found", 1),
+    ] {
+        let agent = Agent::start(&[
+            ("GET /v1/jobs", 403, "Permission denied"),
+            ("GET /v1/job/build", status, job),
+            ("PUT /v1/job/build/dispatch", 200, r#"{"DispatchedJobID":"build/dispatch-1"}"#),
+        ]);
+        let ran = run(&["job", "dispatch", "-detach", "-address", &agent.address, "build"]);
+        assert_eq!(ran.code, code, "{status} {job}: {}", ran.err);
+    }
+}

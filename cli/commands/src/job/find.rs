@@ -24,12 +24,13 @@ async fn choose(
     is: impl Fn(&JobStub) -> bool,
     none: impl Fn() -> CommandError,
 ) -> Result<JobStub, CommandError> {
-    let reply = client
-        .jobs()
-        .list(Query::prefix(prefix))
-        .await
-        .map_err(|error| CommandError::request("querying job prefix", &error))?;
     let all_namespaces = client.config().namespace.as_deref() == Some("*");
+    let reply = match client.jobs().list(Query::prefix(prefix)).await {
+        Err(error) if error.status() == Some(403) && !all_namespaces => {
+            return without_list(client, prefix, is).await?.ok_or_else(none);
+        }
+        reply => reply.map_err(|error| CommandError::request("querying job prefix", &error))?,
+    };
     let jobs: Vec<JobStub> = reply.value.into_iter().filter(is).collect();
     let exact = jobs.iter().filter(|job| job.id == prefix).count();
     let found = match jobs.as_slice() {
@@ -42,6 +43,23 @@ async fn choose(
         let table = show::job_list(&jobs, context.clock, all_namespaces);
         CommandError::ambiguous(format!("Prefix {prefix:?} matched multiple jobs\n\n{table}"))
     })
+}
+
+/// Takes the prefix for a whole id, since the token may not list jobs. If it may not read the job either, the request for which it
+/// is looked up decides.
+async fn without_list(
+    client: &Client,
+    id: &str,
+    is: impl Fn(&JobStub) -> bool,
+) -> Result<Option<JobStub>, CommandError> {
+    match client.jobs().info(id, Query::default()).await {
+        Ok(job) => Ok(Some(JobStub::from(job.value)).filter(is)),
+        Err(error) if error.status() == Some(404) => Ok(None),
+        Err(error) if error.status() == Some(403) => {
+            Ok(Some(JobStub { id: id.to_owned(), ..JobStub::default() }))
+        }
+        Err(error) => Err(CommandError::request("querying job", &error)),
+    }
 }
 
 /// Returns the job of a kind whose id is `prefix`, or the only one of that kind whose id begins so.

@@ -289,3 +289,22 @@ view! {
         warnings: String,
     }
 }
+
+impl From<JobView> for JobStub {
+    fn from(job: JobView) -> Self {
+        Self {
+            id: job.id,
+            parent_id: job.parent_id,
+            namespace: job.namespace,
+            name: job.name,
+            job_type: job.job_type,
+            periodic: job.periodic.is_some(),
+            parameterized_job: job.parameterized_job.is_some() && !job.dispatched,
+            stop: job.stop,
+            priority: job.priority,
+            status: job.status,
+            status_description: job.status_description,
+            submit_time: job.submit_time,
+        }
+    }
+}
