@@ -185,3 +185,43 @@ fn a_job_that_is_collected_meanwhile_is_judged_only_by_what_was_read() {
         assert_eq!((ran.code, ran.err.contains("garbage collected")), (code, code == 1), "{}", ran.err);
     }
 }
+
+#[test]
+fn the_task_that_failed_first_is_blamed() {
+    let failed = |code: &str, time: i64| json!({ "Failed": true, "Events": [{ "Type": "Terminated", "Time": time, "Details": { "exit_code": code } }] });
+    let mut alloc = done(6);
+    alloc["ClientStatus"] = json!("failed");
+    alloc["TaskStates"] = json!({ "cleanup": failed("1", 20), "t": failed("42", 10) });
+    let ran = waited(&json!({}), &[(200, OVER)], &alloc);
+    assert!(ran.err.contains("task \"t\" exited with code 42"), "{}", ran.err);
+}
+
+#[test]
+fn the_success_of_a_later_version_does_not_count() {
+    let later = OVER.replace(r#""Status""#, r#""Version":1,"JobModifyIndex":8,"Status""#);
+    let ended = |placed| {
+        let mut alloc = done(placed);
+        alloc["JobVersion"] = json!(1);
+        waited(&json!({}), &[(200, &later)], &alloc)
+    };
+    let replaced = ended(9);
+    assert!(replaced.code == 1 && replaced.err.contains("was replaced by version 1"), "{}", replaced.err);
+    assert_eq!(ended(6).code, 0, "it was updated in place");
+}
+
+#[test]
+fn logs_are_printed_once_the_server_has_caught_up() {
+    let mut alloc = done(6);
+    alloc["TaskStates"] = json!({ "t": { "Events": [{ "Type": "Started" }] } });
+    let agent = Agent::start(&[
+        ("PUT /v1/jobs", 200, "{}"),
+        ("GET /v1/job/once", 200, OVER),
+        ("GET /v1/job/once/summary", 200, "{}"),
+        ("GET /v1/job/once/allocations", 200, &json!([alloc]).to_string()),
+        ("GET /v1/client/fs/logs/a1", 404, "Unknown allocation"),
+        ("GET /v1/client/fs/logs/a1", 200, "result\n"),
+    ]);
+    let ran =
+        run_with(&["job", "run", "-logs", "-address", &agent.address, "-"], Environment::default(), FILE);
+    assert!(ran.out.ends_with("result\n") && !ran.err.contains("404"), "{}", ran.err);
+}

@@ -74,6 +74,12 @@ fn starts_of_gangs<'a>(job: &'a JobView, allocs: &[AllocStub]) -> BTreeMap<&'a s
     began
 }
 
+/// Whether all that a job ended with was placed for a version that came after the request of index `asked_at`.
+pub(super) fn is_of_later_version(job: &JobView, last: &[&AllocStub], asked_at: u64) -> bool {
+    let is_later = |alloc: &&AllocStub| alloc.create_index > job.job_modify_index;
+    !job.stop && job.job_modify_index > asked_at && !last.is_empty() && last.iter().all(is_later)
+}
+
 /// Describes what a stopped job had yet to place. Its allocations do not show that if it is a sysbatch job, or has run before.
 pub(super) fn unplaced_at_stop(job: &JobView, evals: &[EvalView]) -> Option<String> {
     let before =
@@ -97,10 +103,18 @@ impl std::fmt::Display for TaskExit<'_> {
     }
 }
 
+/// Returns the tasks that failed, those of each allocation in the order in which they did.
+fn failed_tasks<'a>(allocs: &[&'a AllocStub]) -> impl Iterator<Item = (&'a String, &'a TaskStateView)> {
+    allocs.iter().flat_map(|alloc| {
+        let mut failed: Vec<_> = alloc.task_states.iter().filter(|(_, state)| state.failed).collect();
+        failed.sort_by_key(|(_, state)| state.telling_event().map(|event| event.time));
+        failed
+    })
+}
+
 /// The exit of the first task that failed by exiting.
 pub(super) fn task_exit<'a>(allocs: &[&'a AllocStub]) -> Option<TaskExit<'a>> {
-    let tasks = allocs.iter().flat_map(|alloc| &alloc.task_states);
-    tasks.filter(|(_, state)| state.failed).find_map(|(task, state)| {
+    failed_tasks(allocs).find_map(|(task, state)| {
         let exit = state.events.iter().rfind(|event| event.kind == "Terminated")?;
         let code: u8 = exit.details.get("exit_code")?.parse().ok()?;
         let out_of_memory = exit.details.get("oom_killed").is_some_and(|killed| killed == "true");
@@ -113,7 +127,7 @@ pub(super) fn cause(allocs: &[&AllocStub]) -> Option<String> {
     if allocs.iter().any(|alloc| alloc.client_description == EXPIRED) {
         return Some(EXPIRED.to_owned());
     }
-    let (task, state) = allocs.iter().flat_map(|alloc| &alloc.task_states).find(|(_, state)| state.failed)?;
+    let (task, state) = failed_tasks(allocs).next()?;
     Some(format!("task {task:?}: {}", state.telling_event()?.display_message))
 }
 

@@ -12,11 +12,13 @@ use frontend::format::Length;
 use frontend::logs::{Log, ReadMode, Target};
 use frontend::{CommandError, CommandResult, Exit};
 
-use super::ended::{Ended, cause, last_attempts, task_exit, unplaced_at_stop};
+use super::ended::{Ended, cause, is_of_later_version, last_attempts, task_exit, unplaced_at_stop};
 use crate::show;
 
 /// Time between two looks at the job.
 const PAUSE: Duration = Duration::from_millis(250);
+/// Further tries for all logs of a job together, one after each pause.
+const LOG_RETRIES: u32 = 80;
 
 /// Flags for waiting until a job has finished.
 #[derive(clap::Args, Debug, Default)]
@@ -58,6 +60,7 @@ impl WaitArgs {
         let mut job = read(client, id).await?;
         // A new version of a batch job runs everything again, so what older versions did says nothing about it.
         let oldest = if job.job_type == "batch" && job.parent_id.is_empty() { job.version } else { 0 };
+        let awaited_index = if asked_at > 0 { asked_at } else { job.job_modify_index };
 
         let mut reporter = TaskReporter::new(Length::Short);
         if self.logs {
@@ -79,6 +82,12 @@ impl WaitArgs {
         };
         allocs.retain(|alloc| alloc.job_version >= oldest);
         let last = last_attempts(&job, &allocs);
+        if is_of_later_version(&job, &last, awaited_index) {
+            let version = job.version;
+            return Err(CommandError::failed(format!(
+                "Job {id:?} was replaced by version {version} before it had succeeded"
+            )));
+        }
         if !json {
             let failed: Vec<AllocStub> =
                 last.iter().filter(|alloc| alloc.client_status == "failed").copied().cloned().collect();
@@ -95,11 +104,23 @@ impl WaitArgs {
                 .ui
                 .warn(&format!("Job {id:?} was not started again: this is the result of its earlier run"));
         }
-        let ended = Ended::of(&job, &allocs);
+        self.judge(client, context, &job, &allocs).await
+    }
+
+    /// Returns the exit code for a job that is over, and says why if it did not succeed.
+    async fn judge(
+        &self,
+        client: &Client,
+        context: &Context<'_>,
+        job: &JobView,
+        allocs: &[AllocStub],
+    ) -> CommandResult {
+        let (id, last) = (&job.id, last_attempts(job, allocs));
+        let ended = Ended::of(job, allocs);
         // A job that is over has a description only if a dependency failed.
         let failed_dependency = (job.status == "dead" && !job.status_description.is_empty())
             .then(|| job.status_description.clone());
-        let shortfall = shortfall(client, &job, &ended).await?;
+        let shortfall = shortfall(client, job, &ended).await?;
         let Some(shortfall) = failed_dependency.clone().or(shortfall) else { return Ok(Exit::OK) };
         let how = if job.stop { "was stopped" } else { "did not succeed" };
         let exit = task_exit(&last);
@@ -236,27 +257,46 @@ fn removed(id: &str) -> CommandError {
 
 /// A log that cannot be read is a warning: the exit code belongs to the job.
 async fn print_logs(client: &Client, context: &Context<'_>, allocs: &[&AllocStub], stdout: Target) {
+    let mut retries = LOG_RETRIES;
     for alloc in allocs {
-        for task in alloc.task_states.keys() {
+        for (task, state) in &alloc.task_states {
             context.ui.warn(&format!("\n==> Logs of task {task:?} in {}", alloc.name));
+            let has_log = state.events.iter().any(|event| event.kind == "Started");
             for (kind, target) in [("stdout", stdout), ("stderr", Target::Err)] {
-                let mut ends_line = true;
-                let write = |bytes: &[u8]| {
-                    ends_line = bytes.last().map_or(ends_line, |last| *last == b'\n');
-                    target.write(context.ui, bytes);
-                };
-                let printed = Log { client, alloc: &alloc.id, task, kind }
-                    .read(context.ui, None, ReadMode::Once, write)
-                    .await;
-                // On stderr, so that stdout stays what the task wrote.
-                if !ends_line {
-                    context.ui.raw_err(b"\n");
-                }
-                if let Err(error) = printed {
+                let log = Log { client, alloc: &alloc.id, task, kind };
+                let retries = if has_log { &mut retries } else { &mut 0 };
+                if let Err(error) = print_log(context, log, target, retries).await {
                     context.ui.warn(&error.message);
                     break;
                 }
             }
         }
+    }
+}
+
+/// Tries again while nothing has arrived: a server that has just started may know neither the allocation nor the way to its node.
+async fn print_log(
+    context: &Context<'_>,
+    log: Log<'_>,
+    target: Target,
+    retries: &mut u32,
+) -> Result<(), CommandError> {
+    let may_pass = |error: &CommandError| error.status.is_none_or(|status| status == 404 || status >= 500);
+    loop {
+        let mut last_byte = None;
+        let write = |bytes: &[u8]| {
+            last_byte = bytes.last().copied().or(last_byte);
+            target.write(context.ui, bytes);
+        };
+        let printed = log.read(context.ui, None, ReadMode::Once, write).await;
+        // On stderr, so that stdout stays what the task wrote.
+        if last_byte.is_some_and(|last| last != b'\n') {
+            context.ui.raw_err(b"\n");
+        }
+        if last_byte.is_some() || *retries == 0 || !printed.as_ref().is_err_and(may_pass) {
+            return printed;
+        }
+        *retries -= 1;
+        tokio::time::sleep(PAUSE).await;
     }
 }
