@@ -202,3 +202,8 @@ fn a_move_under_a_failed_deployment_may_wait_for_its_client() {
 fn an_instance_that_is_placed_after_one_of_a_higher_index_waits_for_its_victim() {
     assert_eq!(run(1_372_444, Clocks::Right, false).violation, None);
 }
+
+#[test]
+fn a_drain_is_judged_by_the_count_that_it_saw() {
+    assert_eq!(run(1_374_878, Clocks::Right, false).violation, None);
+}

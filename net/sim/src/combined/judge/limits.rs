@@ -92,6 +92,10 @@ impl Limits {
             self.proven.clear();
         }
 
+        // A count may have held only between two looks.
+        if commit.applied.changes.iter().any(|change| matches!(change, Change::Job(_))) {
+            self.recent.push_back((now, Arc::clone(&commit.before)));
+        }
         self.recoveries.observe(commit);
         let forced = state
             .nodes()
