@@ -107,6 +107,7 @@ fn a_shutdown_delay_counts_toward_the_time_of_work_that_would_backfill() {
 fn so_does_that_of_its_victims() {
     for (delay, running) in [(20, "first short"), (40, "filler first")] {
         let mut farm = preempting(&[4]);
+        farm.configure_queue(|queue| queue.hold_limit = Nanos::from_mins(5));
         let mut filler = Job { priority: 10, ..as_service(gpu_job("filler", 1, 2)) };
         filler.task_groups[0].shutdown_delay = Some(Nanos::from_mins(delay));
         farm.submit(lasting(gpu_job("first", 1, 2), 60));
@@ -115,8 +116,8 @@ fn so_does_that_of_its_victims() {
         farm.submit(lasting(gpu_job("short", 1, 2), 30));
         assert_eq!(farm.running(), running);
 
-        farm.stop("large");
-        assert_eq!(farm.running(), "first short");
+        farm.pass(Nanos::from_mins(6));
+        assert_eq!(farm.running(), "first short", "the hold has expired");
     }
 }
 

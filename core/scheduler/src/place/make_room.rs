@@ -30,9 +30,11 @@ impl Room {
     }
 }
 
-/// Takes allocations out of `used` until the ask fits, then spares those that are not needed.
+/// Takes allocations out of `used` until the ask fits, then spares those that are not needed. Their sizes are compared with
+/// `wanted`, the part of the ask that stopping work does not cover.
 pub(super) fn make_room(
     room: &Room,
+    wanted: Amounts,
     used: &mut NodeUse,
     candidates: Vec<Arc<Alloc>>,
     evicted: &Evicted,
@@ -48,7 +50,7 @@ pub(super) fn make_room(
         groups.entry((alloc.job.priority, alloc.gang().is_some())).or_default().push(candidate);
     }
     let mut chosen = Vec::new();
-    let mut needed = room.ask;
+    let mut needed = wanted;
     for mut group in groups.into_values() {
         while !group.is_empty() && !room.is_enough(used) {
             let candidate = group.remove(closest(&needed, &group)?);
@@ -61,7 +63,7 @@ pub(super) fn make_room(
         return None;
     }
     *used = before;
-    Some(spare(room, used, chosen))
+    Some(spare(room, wanted, used, chosen))
 }
 
 /// A possible victim, with the values that every comparison needs.
@@ -72,8 +74,13 @@ struct Candidate<'a> {
 }
 
 /// Keeps the farthest ones until the ask fits, and spares the rest.
-fn spare(room: &Room, used: &mut NodeUse, mut chosen: Vec<Candidate<'_>>) -> Vec<Arc<Alloc>> {
-    chosen.sort_by(|left, right| distance(&room.ask, right).total_cmp(&distance(&room.ask, left)));
+fn spare(
+    room: &Room,
+    wanted: Amounts,
+    used: &mut NodeUse,
+    mut chosen: Vec<Candidate<'_>>,
+) -> Vec<Arc<Alloc>> {
+    chosen.sort_by(|left, right| distance(&wanted, right).total_cmp(&distance(&wanted, left)));
     let mut kept = Vec::new();
     for candidate in chosen {
         if room.is_enough(used) {

@@ -255,7 +255,8 @@ impl GroupPass {
             .collect();
         victims.extend(free_bandwidth(room.has, room.ask.mbits, &mut used, rest.clone())?);
         let rest = rest.into_iter().filter(|alloc| victims.iter().all(|victim| victim.id != alloc.id));
-        victims.extend(make_room(&room, &mut used, rest.collect(), evicted)?);
+        let wanted = stopping.iter().fold(room.ask, |wanted, alloc| wanted.minus(Claim::of(alloc).amounts()));
+        victims.extend(make_room(&room, wanted, &mut used, rest.collect(), evicted)?);
 
         // Only those of the stopping ones are awaited that are in the way, and the slowest only if the others do not suffice.
         let mut stopping = stopping.to_vec();

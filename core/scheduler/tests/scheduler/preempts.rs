@@ -350,3 +350,15 @@ fn a_stopping_member_of_a_gang_with_data_keeps_its_priority() {
         assert_eq!(decided, format!("place g[0] {expected}\n"));
     }
 }
+
+#[test]
+fn a_small_victim_is_enough_beside_large_stopping_work() {
+    let decided = decisions(&format!(
+        "{PREEMPTS}\nnode a cpu=2000 mem=2000
+         job small service prio=10 cpu=100 mem=100\nalloc small 0 a running
+         job large service prio=10 cpu=1000 mem=1000\nalloc large 0 a running
+         job old service prio=50 cpu=900 mem=900\nalloc old 0 a running desired=stop
+         job urgent service prio=90 cpu=1000 mem=1000\neval urgent job-register"
+    ));
+    assert_eq!(decided, "place g[0] on a evicts small/0 evicts old/0\n");
+}
