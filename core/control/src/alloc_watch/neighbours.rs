@@ -1,10 +1,10 @@
 //! The allocations on its node that have to end before a new one starts.
 //!
 //! A plan gives away the room of what it stops or evicts, and that of what is lost. Which placement got which part is not recorded,
-//! so it is worked out here: for ports, cores and devices by who has them, and for CPU and memory by adding up.
+//! so it is worked out here: for ports, cores and devices by who has them, and for CPU and memory by handing them out.
 
 use std::cell::OnceCell;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use model::{Alloc, AllocId, ClientStatus, NodeId};
 use state::State;
@@ -16,23 +16,14 @@ use super::{has_ended, is_presumed};
 pub(super) struct Neighbours<'a> {
     state: &'a State,
     node: NodeId,
-    overlap: OnceCell<Overlap<'a>>,
-}
-
-/// What is stopping on a node, and what cannot start beside it.
-#[derive(Default)]
-struct Overlap<'a> {
-    stopping: Vec<&'a Alloc>,
-    /// Those of them that made room for another allocation.
-    evicted: BTreeSet<AllocId>,
-    /// New allocations for which the end of their own predecessors and victims does not free enough.
-    short_of_room: BTreeSet<AllocId>,
+    /// For each new allocation, the stopping ones whose room it has.
+    lenders: OnceCell<BTreeMap<AllocId, Vec<AllocId>>>,
 }
 
 impl<'a> Neighbours<'a> {
     pub(super) fn new(state: &'a State, node: NodeId, may_be_stopping: bool) -> Self {
-        let overlap = if may_be_stopping { OnceCell::new() } else { OnceCell::from(Overlap::default()) };
-        Self { state, node, overlap }
+        let lenders = if may_be_stopping { OnceCell::new() } else { OnceCell::from(BTreeMap::new()) };
+        Self { state, node, lenders }
     }
 
     /// Returns the evicted or stopped allocations that still occupy the room of `alloc`.
@@ -41,72 +32,104 @@ impl<'a> Neighbours<'a> {
             return Vec::new();
         }
 
-        let overlap = self.overlap.get_or_init(|| Overlap::read(self.state, self.node));
-        let is_short = overlap.short_of_room.contains(&alloc.id);
-        let others = overlap.stopping.iter().filter(|other| {
-            other.create_index < alloc.create_index
-                && (other.assigned.collides_with(&alloc.assigned)
-                    || is_earlier_member(other, alloc)
-                    || (is_short && overlap.may_have_lent(other, alloc)))
-        });
-        let victims = self.state.victims_of(alloc, others.map(|other| other.id));
+        let lenders = self.lenders.get_or_init(|| find_lenders(self.state, self.node));
+        let victims = self.state.victims_of(alloc, lenders.get(&alloc.id).into_iter().flatten().copied());
         victims.into_iter().filter(|victim| !has_ended(victim)).map(|victim| victim.id).collect()
     }
 }
 
-impl<'a> Overlap<'a> {
-    fn read(state: &'a State, node: NodeId) -> Self {
-        let there: Vec<&Alloc> = state.allocs_on_node(node).map(AsRef::as_ref).collect();
-        let evicted =
-            there.iter().flat_map(|alloc| &alloc.rare).flat_map(|rare| &rare.preempted).copied().collect();
-        let live = || there.iter().copied().filter(|alloc| !has_ended(alloc));
-        let stopping: Vec<_> = live().filter(|alloc| alloc.desired.is_terminal()).collect();
-        let Some(node) = state.node(node).filter(|_| !stopping.is_empty()) else { return Self::default() };
+/// CPU in MHz and memory in MB.
+#[derive(Clone, Copy)]
+struct Size([i32; 2]);
 
-        let (mut new, started): (Vec<_>, Vec<_>) =
-            live().partition(|alloc| alloc.client == ClientStatus::Pending);
-        new.retain(|alloc| !alloc.desired.is_terminal());
-        new.sort_unstable_by_key(|alloc| (alloc.create_index, alloc.index, alloc.id));
-        let has = cpu_and_memory([Room::of_node(node)]);
-        let mut used = cpu_and_memory(started.into_iter().map(Room::of_alloc));
-        let mut short_of_room = BTreeSet::new();
-        for alloc in new {
-            let (wanted, freed) = (cpu_and_memory([Room::of_alloc(alloc)]), freed_for(state, alloc));
-            for resource in 0..used.len() {
-                let growth = wanted[resource] - freed[resource];
-                if used[resource] + growth > has[resource] {
-                    short_of_room.insert(alloc.id);
-                }
-                // What it frees beyond its own need is not free before it starts.
-                used[resource] += growth.max(0);
+impl Size {
+    const fn of(room: Room) -> Self {
+        Self([room.cpu_mhz, room.memory_mb])
+    }
+
+    fn fits_in(self, other: Self) -> bool {
+        self.0.iter().zip(other.0).all(|(own, other)| *own <= other)
+    }
+
+    /// Covers as much of `needed` as possible, and returns whether that was anything.
+    fn give(&mut self, needed: &mut Self) -> bool {
+        let mut has_given = false;
+        for (left, needed) in self.0.iter_mut().zip(&mut needed.0) {
+            let given = (*left).min(*needed).max(0);
+            (*left, *needed) = (*left - given, *needed - given);
+            has_given |= given > 0;
+        }
+        has_given
+    }
+}
+
+/// An allocation that is stopping.
+struct Lender<'a> {
+    alloc: &'a Alloc,
+    /// Whether any job may have been given its room, and not only its own.
+    is_given_up: bool,
+    /// What no new allocation has taken yet.
+    left: Size,
+}
+
+impl Lender<'_> {
+    /// Whether the scheduler may have counted on its room when it placed `new`.
+    fn may_lend_to(&self, new: &Alloc) -> bool {
+        self.alloc.create_index < new.create_index && (self.is_given_up || is_of_one_job(self.alloc, new))
+    }
+
+    /// Whether `new` has its ports or hardware. A member of a gang may have the room of any earlier member.
+    fn collides_with(&self, new: &Alloc) -> bool {
+        let is_member = new.gang().is_some_and(|gang| gang.contains(&self.alloc.group));
+        self.alloc.assigned.overlaps(&new.assigned) || (is_member && is_of_one_job(self.alloc, new))
+    }
+}
+
+/// Returns for each new allocation of a node the stopping ones whose room it has.
+fn find_lenders(state: &State, node: NodeId) -> BTreeMap<AllocId, Vec<AllocId>> {
+    let Some(mut free) = state.node(node).map(|node| Size::of(Room::of_node(node))) else {
+        return BTreeMap::new();
+    };
+    let all = || state.allocs_on_node(node).map(AsRef::as_ref);
+    let evicted: BTreeSet<_> = all().flat_map(|alloc| &alloc.rare).flat_map(|rare| &rare.preempted).collect();
+
+    let (mut lenders, mut new) = (BTreeMap::new(), Vec::new());
+    for alloc in all().filter(|alloc| !has_ended(alloc)) {
+        let mut size = Size::of(Room::of_alloc(alloc));
+        if alloc.desired.is_terminal() {
+            let is_given_up = evicted.contains(&alloc.id) || is_presumed(alloc);
+            lenders.insert(alloc.id, Lender { alloc, is_given_up, left: size });
+        } else if alloc.client == ClientStatus::Pending {
+            new.push((alloc, size));
+            continue;
+        }
+        free.give(&mut size);
+    }
+    new.sort_unstable_by_key(|(alloc, _)| (alloc.create_index, alloc.index, alloc.id));
+
+    // Each takes first from its own predecessor and victims, which it waits for in any case.
+    for (alloc, needed) in &mut new {
+        for own in state.victims_of(alloc, state.lineage(alloc.previous).map(|previous| previous.id)) {
+            if let Some(lender) = lenders.get_mut(&own.id) {
+                lender.left.give(needed);
             }
         }
-        Self { stopping, evicted, short_of_room }
     }
-
-    /// Whether the scheduler may have counted on the room of a stopping allocation when it placed `alloc`.
-    fn may_have_lent(&self, stopping: &Alloc, alloc: &Alloc) -> bool {
-        self.evicted.contains(&stopping.id) || is_presumed(stopping) || stopping.job_key() == alloc.job_key()
-    }
-}
-
-/// Returns what is freed by the predecessor and the victims that an allocation waits for in any case.
-fn freed_for(state: &State, alloc: &Alloc) -> [i64; 2] {
-    let awaited = state.victims_of(alloc, state.lineage(alloc.previous).map(|previous| previous.id));
-    let running = awaited.into_iter().filter(|other| {
-        other.desired.is_terminal() && !has_ended(other) && other.client != ClientStatus::Pending
-    });
-    cpu_and_memory(running.map(|other| Room::of_alloc(other)))
-}
-
-fn cpu_and_memory(rooms: impl IntoIterator<Item = Room>) -> [i64; 2] {
-    let add = |[cpu, memory]: [i64; 2], room: Room| {
-        [cpu + i64::from(room.cpu_mhz), memory + i64::from(room.memory_mb)]
+    let borrow = |(alloc, mut needed): (&Alloc, Size)| {
+        let mut awaited = Vec::new();
+        for lender in lenders.values_mut().filter(|lender| lender.may_lend_to(alloc)) {
+            let collides = lender.collides_with(alloc);
+            let has_lent = (collides || !needed.fits_in(free)) && lender.left.give(&mut needed);
+            if collides || has_lent {
+                awaited.push(lender.alloc.id);
+            }
+        }
+        free.give(&mut needed);
+        (alloc.id, awaited)
     };
-    rooms.into_iter().fold([0, 0], add)
+    new.into_iter().map(borrow).collect()
 }
 
-/// A member of a gang may have the room of any earlier member.
-fn is_earlier_member(other: &Alloc, alloc: &Alloc) -> bool {
-    alloc.gang().is_some_and(|gang| gang.contains(&other.group)) && other.job_key() == alloc.job_key()
+fn is_of_one_job(one: &Alloc, other: &Alloc) -> bool {
+    (&one.job.namespace, &one.job.id) == (&other.job.namespace, &other.job.id)
 }

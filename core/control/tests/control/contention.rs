@@ -56,7 +56,7 @@ fn a_renamed_group_waits_for_the_old_one_only_where_it_has_its_cards() {
 /// Registers a job on a node of 40,000 MHz. Returns how many allocations each new one is told to wait for, by its group.
 fn waits_of(mut farm: Farm, job: Job) -> Vec<(String, usize)> {
     register(&mut farm.cluster, job, 100);
-    let push = AllocWatch::default().next(&farm.cluster.state, node_id(1), &Dirty::Anything).unwrap();
+    let push = AllocWatch::default().next(&farm.cluster.state, node_id(1), &Dirty::Anything).expect("a push");
     let is_new = |id| farm.cluster.state.alloc(id).is_some_and(|alloc| alloc.client == ClientStatus::Pending);
     let new = push.allocs.iter().filter(|alloc| is_new(alloc.id));
     let mut waits: Vec<_> = new.map(|alloc| (alloc.group.to_string(), alloc.victims.len())).collect();
@@ -73,12 +73,21 @@ fn of_two_groups(sizes: [i64; 2]) -> Job {
 
 #[test]
 fn a_group_that_grows_waits_for_another_only_if_it_needs_its_room() {
-    for (size, awaited) in [(30, 2), (9, 0)] {
+    for (size, awaited) in [(30, 1), (9, 0)] {
         let mut farm = Farm::new(&[0]);
         farm.submit(of_two_groups([30, 5]));
         let waits = waits_of(farm, of_two_groups([5, size]));
         assert_eq!(waits, [("a".to_owned(), 0), ("b".to_owned(), awaited)]);
     }
+}
+
+#[test]
+fn each_instance_of_a_renamed_group_on_a_full_node_waits_for_one_other() {
+    let mut job = with_cpu(as_service(cpu_only("app", 20)), 2_000);
+    let mut farm = Farm::new(&[0]);
+    farm.submit(job.clone());
+    job.task_groups[0].name = "renamed".to_owned();
+    assert_eq!(waits_of(farm, job), vec![("renamed".to_owned(), 1); 20]);
 }
 
 #[test]

@@ -4,7 +4,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::{AssignedDevice, Name, Share};
+use crate::{AssignedDevice, Name};
 
 /// The resources assigned to one allocation.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
@@ -19,13 +19,13 @@ pub struct Assigned {
 }
 
 impl Assigned {
-    /// Whether two allocations of one node have the same port or core, or more of a device than there is.
+    /// Whether two allocations of one node have the same port, core or device, be it only a share.
     #[must_use]
-    pub fn collides_with(&self, other: &Self) -> bool {
+    pub fn overlaps(&self, other: &Self) -> bool {
         let has_port = |port: &AssignedPort| {
             self.ports.iter().any(|own| own.value == port.value && own.host_ip == port.host_ip)
         };
-        let has_hardware = |task: &AssignedTask| self.tasks().any(|own| own.collides_with(task));
+        let has_hardware = |task: &AssignedTask| self.tasks().any(|own| own.overlaps(task));
         other.ports.iter().any(has_port) || other.tasks().any(has_hardware)
     }
 
@@ -73,12 +73,9 @@ pub struct AssignedTask {
 }
 
 impl AssignedTask {
-    fn collides_with(&self, other: &Self) -> bool {
-        let overbook = |own: &AssignedDevice, theirs: &AssignedDevice| {
-            own.per_instance() > Share::WHOLE.saturating_sub(theirs.per_instance())
-                && own.ids.iter().any(|id| theirs.ids.contains(id))
-        };
+    fn overlaps(&self, other: &Self) -> bool {
+        let has_device = |id: &Name| self.devices.iter().any(|own| own.ids.contains(id));
         self.cores.iter().any(|core| other.cores.contains(core))
-            || self.devices.iter().any(|own| other.devices.iter().any(|theirs| overbook(own, theirs)))
+            || other.devices.iter().flat_map(|device| &device.ids).any(has_device)
     }
 }
