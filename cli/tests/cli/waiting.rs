@@ -198,15 +198,25 @@ fn the_task_that_failed_first_is_blamed() {
 
 #[test]
 fn the_success_of_a_later_version_does_not_count() {
-    let later = OVER.replace(r#""Status""#, r#""Version":1,"JobModifyIndex":8,"Status""#);
-    let ended = |placed| {
+    let version = |version: u64, status: &str, command: &str| {
+        let groups = json!([{ "Name": "g", "Count": 1, "Tasks": [{ "Config": { "command": command } }] }]);
+        let index = 5 + 3 * version;
+        json!({ "ID": "once", "Type": "batch", "Status": status, "TaskGroups": groups, "Version": version, "JobModifyIndex": index })
+            .to_string()
+    };
+    let ended = |placed, command| {
         let mut alloc = done(placed);
         alloc["JobVersion"] = json!(1);
-        waited(&json!({}), &[(200, &later)], &alloc)
+        waited(
+            &json!({}),
+            &[(200, &version(0, "pending", "own")), (200, &version(1, "dead", command))],
+            &alloc,
+        )
     };
-    let replaced = ended(9);
+    let replaced = ended(9, "other");
     assert!(replaced.code == 1 && replaced.err.contains("was replaced by version 1"), "{}", replaced.err);
-    assert_eq!(ended(6).code, 0, "it was updated in place");
+    assert_eq!(ended(9, "own").code, 0, "it does the same");
+    assert_eq!(ended(6, "other").code, 0, "it was updated in place");
 }
 
 #[test]

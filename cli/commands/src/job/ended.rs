@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 
 use api::view::{AllocStub, EvalView, JobView, TaskStateView};
 use frontend::follow::DrainedWork;
+use serde_json::{Value, json};
 
 /// The client's description of an allocation that it cut off. Its status is still `complete`, as in Nomad.
 const EXPIRED: &str = "allocation exceeded max_run_duration";
@@ -80,6 +81,16 @@ pub(super) fn is_of_later_version(job: &JobView, last: &[&AllocStub], asked_at: 
     !job.stop && job.job_modify_index > asked_at && !last.is_empty() && last.iter().all(is_later)
 }
 
+/// Whether two versions of a job do the same work, whatever their priorities, counts and places.
+pub(super) fn is_same_work(one: &Value, other: &Value) -> bool {
+    let work = |job: &Value| {
+        let groups = job["TaskGroups"].as_array().into_iter().flatten();
+        let groups = groups.map(|group| json!([group["Name"], group["Meta"], group["Tasks"]]));
+        json!([job["Meta"], Vec::from_iter(groups)])
+    };
+    work(one) == work(other)
+}
+
 /// Describes what a stopped job had yet to place. Its allocations do not show that if it is a sysbatch job, or has run before.
 pub(super) fn unplaced_at_stop(job: &JobView, evals: &[EvalView]) -> Option<String> {
     let before =
@@ -103,13 +114,12 @@ impl std::fmt::Display for TaskExit<'_> {
     }
 }
 
-/// Returns the tasks that failed, those of each allocation in the order in which they did.
+/// Returns the tasks that failed, in the order in which they did.
 fn failed_tasks<'a>(allocs: &[&'a AllocStub]) -> impl Iterator<Item = (&'a String, &'a TaskStateView)> {
-    allocs.iter().flat_map(|alloc| {
-        let mut failed: Vec<_> = alloc.task_states.iter().filter(|(_, state)| state.failed).collect();
-        failed.sort_by_key(|(_, state)| state.telling_event().map(|event| event.time));
-        failed
-    })
+    let tasks = allocs.iter().flat_map(|alloc| &alloc.task_states);
+    let mut failed: Vec<_> = tasks.filter(|(_, state)| state.failed).collect();
+    failed.sort_by_key(|(_, state)| state.telling_event().map(|event| event.time));
+    failed.into_iter()
 }
 
 /// The exit of the first task that failed by exiting.

@@ -56,7 +56,8 @@ async fn without_list(
         Ok(job) => Ok(Some(JobStub::from(job.value)).filter(is)),
         Err(error) if error.status() == Some(404) => Ok(None),
         Err(error) if error.status() == Some(403) => {
-            Ok(Some(JobStub { id: id.to_owned(), ..JobStub::default() }))
+            let namespace = client.config().namespace.clone().unwrap_or_else(|| "default".to_owned());
+            Ok(Some(JobStub { id: id.to_owned(), namespace, ..JobStub::default() }))
         }
         Err(error) => Err(CommandError::request("querying job", &error)),
     }

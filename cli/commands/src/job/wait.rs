@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use api::view::{AllocStub, JobView};
-use api::{ApiError, Client, JobQuery, Query};
+use api::{ApiError, Client, JobQuery, Query, Reply};
 use frontend::Context;
 use frontend::follow::{
     DrainedWork, EvalMonitor, TaskReporter, Verdict, dependency_lines, patiently, unmet_dependencies,
@@ -11,8 +11,11 @@ use frontend::follow::{
 use frontend::format::Length;
 use frontend::logs::{Log, ReadMode, Target};
 use frontend::{CommandError, CommandResult, Exit};
+use serde_json::Value;
 
-use super::ended::{Ended, cause, is_of_later_version, last_attempts, task_exit, unplaced_at_stop};
+use super::ended::{
+    Ended, cause, is_of_later_version, is_same_work, last_attempts, task_exit, unplaced_at_stop,
+};
 use crate::show;
 
 /// Time between two looks at the job.
@@ -57,10 +60,11 @@ impl WaitArgs {
     ) -> CommandResult {
         let client = &client.without_stale_reads();
         let asked_at = await_evaluation(client, context, eval_id).await;
-        let mut job = read(client, id).await?;
+        let Reply { value: mut job, raw, .. } = read(client, id).await?;
         // A new version of a batch job runs everything again, so what older versions did says nothing about it.
         let oldest = if job.job_type == "batch" && job.parent_id.is_empty() { job.version } else { 0 };
         let awaited_index = if asked_at > 0 { asked_at } else { job.job_modify_index };
+        let awaited = (job.job_modify_index <= awaited_index).then_some(raw);
 
         let mut reporter = TaskReporter::new(Length::Short);
         if self.logs {
@@ -78,15 +82,12 @@ impl WaitArgs {
             }
             earlier = allocs;
             tokio::time::sleep(TaskReporter::POLL_INTERVAL).await;
-            job = read(client, id).await?;
+            job = read(client, id).await?.value;
         };
         allocs.retain(|alloc| alloc.job_version >= oldest);
         let last = last_attempts(&job, &allocs);
         if is_of_later_version(&job, &last, awaited_index) {
-            let version = job.version;
-            return Err(CommandError::failed(format!(
-                "Job {id:?} was replaced by version {version} before it had succeeded"
-            )));
+            ensure_same_work(client, &job, awaited.as_ref()).await?;
         }
         if !json {
             let failed: Vec<AllocStub> =
@@ -135,6 +136,21 @@ impl WaitArgs {
     }
 }
 
+/// Refuses the result of a later version, unless that does the same as the `awaited` one.
+async fn ensure_same_work(
+    client: &Client,
+    job: &JobView,
+    awaited: Option<&Value>,
+) -> Result<(), CommandError> {
+    let JobView { id, version, .. } = job;
+    match awaited {
+        Some(awaited) if is_same_work(awaited, &read(client, id).await?.raw) => Ok(()),
+        _ => Err(CommandError::failed(format!(
+            "Job {id:?} was replaced by version {version} before it had succeeded"
+        ))),
+    }
+}
+
 /// Returns a job once it is dead. With a `reporter`, it says meanwhile what goes wrong with its tasks.
 async fn await_end(
     client: &Client,
@@ -145,7 +161,7 @@ async fn await_end(
     let mut reported_at = Instant::now();
     while job.status != "dead" && !context.ui.is_closed() {
         tokio::time::sleep(PAUSE).await;
-        job = read(client, &job.id).await?;
+        job = read(client, &job.id).await?.value;
         if let Some(reporter) = &mut reporter
             && reported_at.elapsed() >= TaskReporter::POLL_INTERVAL
         {
@@ -230,10 +246,10 @@ async fn await_evaluation(client: &Client, context: &Context<'_>, id: &str) -> u
     0
 }
 
-async fn read(client: &Client, id: &str) -> Result<JobView, CommandError> {
+async fn read(client: &Client, id: &str) -> Result<Reply<JobView>, CommandError> {
     match patiently(|| async move { client.jobs().info(id, Query::default()).await }).await {
         Err(error) if error.status() == Some(404) => Err(removed(id)),
-        job => Ok(job.map_err(waiting)?.value),
+        job => job.map_err(waiting),
     }
 }
 
