@@ -15,7 +15,6 @@ use crate::assign::{Picked, pick};
 use crate::candidate_set::{CandidateSet, amounts, index};
 use crate::fits::{Misfit, fits};
 use crate::lazy_use::LazyUse;
-use crate::place::Importance;
 use crate::reason::Reason;
 use crate::shared_ports::SharedPorts;
 use crate::sparse::Sparse;
@@ -283,13 +282,6 @@ impl<'a> Cluster<'a> {
     pub(crate) fn priority_floor(&self, row: usize) -> i16 {
         let slot = self.candidate_set.rows[row].slot as usize;
         self.snapshot.columns().chunks()[slot / CHUNK].priority_floor[slot % CHUNK]
-    }
-
-    /// Returns an importance that no victim on a row is below.
-    pub(crate) fn importance_floor(&self, row: usize) -> Importance {
-        let slot = self.candidate_set.rows[row].slot as usize;
-        let stopping = self.snapshot.columns().chunks()[slot / CHUNK].stopping_allocs[slot % CHUNK];
-        (stopping == 0).then(|| self.priority_floor(row).into())
     }
 
     /// Returns amounts that no allocation of a row exceeds.

@@ -17,8 +17,8 @@ use crate::backfill::longest_stay;
 use crate::feasible::{GroupFilter, in_scope};
 use crate::fits::amounts_fit;
 use crate::lazy_use::LazyUse;
-use crate::place::may_evict;
 use crate::usage::{Amounts, Claim};
+use crate::victims::may_evict;
 
 /// The holder of what is kept free. No allocation has this id.
 const HOLDER: AllocId = AllocId(u128::MAX);

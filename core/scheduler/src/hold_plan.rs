@@ -18,8 +18,9 @@ use crate::backfill::latest_end;
 use crate::cluster::Cluster;
 use crate::fits::amounts_fit;
 use crate::gang::{Domain, GangRequest, Member, domains};
-use crate::place::{Placed, Placer, Verdict, may_evict};
+use crate::place::{Placed, Placer, Verdict};
 use crate::usage::{Amounts, Claim};
+use crate::victims::may_evict;
 
 /// Nodes that are compared beyond one for each allocation.
 const CANDIDATES: usize = 32;

@@ -58,6 +58,7 @@ mod sparse;
 mod triggers;
 mod usage;
 mod verify;
+mod victims;
 
 pub use backfill::{longest_stay, would_outlast_hold};
 pub use dependency::{DependencyChecker, UnmetDependency};
@@ -71,7 +72,7 @@ pub use fits::{Misfit, fits};
 pub use held_room::fits_without_holds;
 pub use in_flight::{InFlightPlans, PlanHandle};
 pub use options::Options;
-pub use place::{Distance, NodeVerdict, RUNNERS_UP, may_evict};
+pub use place::{Distance, NodeVerdict, RUNNERS_UP};
 pub use plain::is_plain;
 pub use rank::vector_level;
 pub use reason::Reason;
@@ -80,3 +81,4 @@ pub use relocate::{Clearing, Destination, Gain, Opening, SpreadCount, relocate, 
 pub use schedule::{ScheduleError, schedule};
 pub use usage::{Amounts, Claim, NodeUse};
 pub use verify::{Verified, verify};
+pub use victims::may_evict;

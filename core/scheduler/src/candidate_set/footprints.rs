@@ -8,8 +8,8 @@ use parking_lot::Mutex;
 use state::State;
 use state::columns::CHUNK;
 
-use crate::place::{Importance, importance};
 use crate::usage::{Amounts, Claim};
+use crate::victims::{Importance, importance};
 
 /// The footprints of a chunk's nodes, each made when it is first needed.
 pub(crate) type ChunkFootprints = Arc<[OnceLock<Footprint>; CHUNK]>;

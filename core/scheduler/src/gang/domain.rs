@@ -12,8 +12,9 @@ use state::columns::FreeGroup;
 use super::GangRequest;
 use crate::cluster::Cluster;
 use crate::feasible::{DistinctHosts, Target};
-use crate::place::{Importance, Placer, Verdict};
+use crate::place::{Placer, Verdict, importance_floor};
 use crate::usage::Amounts;
+use crate::victims::Importance;
 
 /// Nodes that may take a gang together.
 #[derive(Debug, Clone)]
@@ -131,7 +132,7 @@ fn survey(
             continue;
         }
 
-        let importance_floor = cluster.importance_floor(row);
+        let importance_floor = importance_floor(cluster, row);
         let places =
             values.entry(value.into_owned()).or_insert(Places { importance_floor, ..Places::default() });
         places.importance_floor = places.importance_floor.min(importance_floor);

@@ -11,7 +11,8 @@ use std::sync::Arc;
 use model::{Alloc, AllocMetric, GroupAsk, Job, NodeId, Obstacle};
 
 pub(crate) use self::domain::{Domain, domains};
-use crate::place::{Importance, Placed, Placer, Request, highest_importance};
+use crate::place::{Placed, Placer, Request};
+use crate::victims::{Importance, highest_importance};
 
 /// Most values of `same` that are tried, among those that seem to have the room.
 const MAX_DOMAINS: usize = 256;

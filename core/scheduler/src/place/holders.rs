@@ -9,9 +9,9 @@ use std::sync::Arc;
 
 use model::{Alloc, AllocId, DeviceAsk, Node, Numa, Share, TaskGroup};
 
-use super::victim_cost::dearness;
 use crate::assign_task::{InstanceRoom, eligible, is_near, unmet_devices};
 use crate::usage::{Amounts, Claim, NodeUse, UsedDevice};
+use crate::victims::dearness;
 
 /// Takes the holders of devices away until every request can be met; none when that is not possible.
 pub(crate) fn free_devices(

@@ -34,7 +34,6 @@ mod static_ports;
 mod supply;
 mod tally;
 mod ties;
-mod victim_cost;
 
 pub(crate) use device_shortage::{SHARE_UNIT, describe_shortage, full_name};
 pub(crate) use group_feasibility::GroupFeasibility;
@@ -42,9 +41,8 @@ pub(crate) use group_pass::GroupPass;
 pub(crate) use holders::free_devices;
 pub use near_miss::Distance;
 pub(crate) use placer::{Placed, Placer, Rejection, RuledOut};
-pub use preempt::may_evict;
+pub(crate) use preempt_bound::importance_floor;
 pub(crate) use request::Request;
 pub(crate) use select::Detail;
 pub use select::{NodeVerdict, RUNNERS_UP};
 pub(crate) use tally::Verdict;
-pub(crate) use victim_cost::{Importance, highest_importance, importance};

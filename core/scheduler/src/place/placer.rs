@@ -12,7 +12,7 @@ use state::State;
 use super::change::{Change, ChangeKind, Log};
 use super::group_pass::{GroupPass, PassRules};
 use super::holds::Holds;
-use super::preempt::{Evicted, PreemptingSelection, may_preempt};
+use super::preempt::{Evicted, PreemptingSelection};
 use super::request::Request;
 use super::select::{Detail, Selection};
 use super::tally::Verdict;
@@ -22,6 +22,7 @@ use crate::in_flight::InFlightPlans;
 use crate::quota::QuotaLedger;
 use crate::rank::Algorithm;
 use crate::usage::Claim;
+use crate::victims::may_preempt;
 
 /// Placements of an evaluation that name their best nodes and their runners-up.
 const DETAILED: usize = 1_000;

@@ -7,9 +7,7 @@ use std::cmp::{Ordering, Reverse};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::{
-    Alloc, AllocId, JobKey, JobKind, Name, NodeId, NodeScore, SchedulerConfig, ScorePart, TaskGroup,
-};
+use model::{Alloc, AllocId, JobKey, Name, NodeId, NodeScore, ScorePart, TaskGroup};
 
 use super::group_pass::GroupPass;
 use super::holders::{by_numa_node, free_bandwidth, free_devices};
@@ -19,7 +17,6 @@ use super::request::Request;
 use super::row::After;
 use super::select::{NAMED, Selection};
 use super::tally::Verdict;
-use super::victim_cost::{Importance, dearness, highest_importance, importance};
 use crate::assign::{Picked, pick};
 use crate::candidate_set::index;
 use crate::cluster::Cluster;
@@ -27,27 +24,10 @@ use crate::fits::amounts_fit;
 use crate::parallel::map_costly;
 use crate::rank::{Algorithm, DeviceTerms, Key, Terms, lost_work_score, preemption_score};
 use crate::usage::{Amounts, Claim, NodeUse};
+use crate::victims::{Importance, PRIORITY_GAP, dearness, highest_importance, importance};
 
-/// Only jobs that are at least this much less important may be preempted.
-const PRIORITY_GAP: i64 = 10;
 /// Members of an evicted gang that count toward the cost; it hardly grows beyond that.
 const COUNTED_MEMBERS: u32 = 256;
-
-/// Whether jobs of a kind may preempt others.
-pub(super) const fn may_preempt(config: &SchedulerConfig, kind: JobKind) -> bool {
-    match kind {
-        JobKind::Service => config.preemption.service,
-        JobKind::Batch => config.preemption.batch,
-        JobKind::System => config.preemption.system,
-        JobKind::Sysbatch => config.preemption.sysbatch,
-    }
-}
-
-/// Whether a job of a kind and priority may evict allocations of the priority `victim`.
-#[must_use]
-pub const fn may_evict(config: &SchedulerConfig, kind: JobKind, priority: i64, victim: i64) -> bool {
-    may_preempt(config, kind) && priority.saturating_sub(victim) >= PRIORITY_GAP
-}
 
 /// The allocations that the plan evicts so far.
 #[derive(Debug, Clone, Default)]

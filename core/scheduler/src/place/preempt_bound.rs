@@ -9,18 +9,25 @@ use state::columns::CHUNK;
 use super::group_pass::GroupPass;
 use super::request::Request;
 use super::row::After;
-use super::victim_cost::Importance;
 use crate::assign::Picked;
 use crate::candidate_set::{ChunkFootprints, Footprint};
 use crate::cluster::Cluster;
 use crate::rank::DeviceTerms;
 use crate::usage::Amounts;
+use crate::victims::Importance;
 
 /// Victims that count toward a bound.
 const MOST_VICTIMS: usize = 32;
 
 /// The best that a row can offer: the importance of its most important victim, and its score. Better ones are greater.
 pub(super) type Bound = (Reverse<Importance>, f64);
+
+/// Returns an importance that no victim on a row is below.
+pub(crate) fn importance_floor(cluster: &Cluster<'_>, row: usize) -> Importance {
+    let slot = cluster.candidate_set().rows[row].slot as usize;
+    let stopping = cluster.snapshot().columns().chunks()[slot / CHUNK].stopping_allocs[slot % CHUNK];
+    (stopping == 0).then(|| cluster.priority_floor(row).into())
+}
 
 /// Computes the bounds of one request.
 pub(super) struct Bounds<'a> {
@@ -48,7 +55,7 @@ impl<'a> Bounds<'a> {
     /// Returns a bound for which every victim is taken to be as large as the largest of the row, so that no allocation is read.
     /// Where some are stopping, it is the close one.
     pub(super) fn rough(&self, row: usize) -> Option<Bound> {
-        let (Some(missing), Some(floor)) = (self.missing(row), self.cluster.importance_floor(row)) else {
+        let (Some(missing), Some(floor)) = (self.missing(row), importance_floor(self.cluster, row)) else {
             return self.close(row);
         };
         let largest = self.cluster.largest_alloc(row);
@@ -79,7 +86,7 @@ impl<'a> Bounds<'a> {
     }
 
     fn unbounded(&self, row: usize) -> Bound {
-        (Reverse(self.cluster.importance_floor(row)), f64::INFINITY)
+        (Reverse(importance_floor(self.cluster, row)), f64::INFINITY)
     }
 
     fn with_victims(&self, row: usize, highest: Importance, victims: usize) -> Bound {
