@@ -8,6 +8,7 @@ mod quota_hold;
 mod return_home;
 mod service;
 mod stay;
+mod swap;
 mod sysbatch;
 mod system;
 mod system_blocked;

@@ -89,7 +89,7 @@ impl Writer<'_, '_> {
                 (Placer::clone(self.placer), PlanBuilder::clone(self.builder), self.failures.clone());
             let mut rest = unplaced.to_vec();
             if self.return_in_room_of(&leaving, outcomes, &mut rest) {
-                self.replace_jointly(outcomes, &rest);
+                self.replace_or_swap(outcomes, &rest);
                 // One that finds no replacement goes on, and keeps the room and quota that were given away.
                 let stopped: BTreeSet<AllocId> = self.builder.plan.stops.iter().map(|stop| stop.id).collect();
                 let staying = leaving.iter().filter(|alloc| !stopped.contains(&alloc.id));

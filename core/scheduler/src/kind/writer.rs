@@ -51,7 +51,7 @@ impl Writer<'_, '_> {
         stopping.iter().for_each(|alloc| self.placer.stop(alloc));
         let unplaced: Vec<_> = outcomes.iter().map(|outcome| self.return_home(outcome)).collect();
         let unplaced = self.replace_around_disks(outcomes, &unplaced).unwrap_or_else(|| {
-            self.replace_jointly(outcomes, &unplaced);
+            self.replace_or_swap(outcomes, &unplaced);
             unplaced
         });
         for (group, outcome) in outcomes.iter().enumerate() {
@@ -218,7 +218,7 @@ impl Writer<'_, '_> {
 
     /// Places one allocation; once the group is given up, its others are only counted. A canary that finds no
     /// room may take that of the `surplus`.
-    fn place_one(
+    pub(super) fn place_one(
         &mut self,
         outcome: &GroupOutcome,
         place: &PendingPlacement,

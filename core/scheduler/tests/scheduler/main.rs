@@ -41,6 +41,7 @@ mod reference;
 mod reschedule;
 mod shares;
 mod surplus;
+mod swaps;
 mod system;
 mod system_distinct;
 mod ties;

@@ -1,0 +1,53 @@
+//! Updates of two groups that need each other's room.
+
+use serde_json::{Value, json};
+
+use crate::decisions::decisions;
+
+/// The groups `a` and `b`, each with its static port and its memory in MB.
+fn groups(sizes: [(u16, u32); 2], volumes: &Value, version: &str) -> Value {
+    let group = |name: &str, (port, memory): (u16, u32)| {
+        json!({
+            "Name": name, "Count": 1, "Volumes": volumes, "Networks": [{ "ReservedPorts": [{ "Label": "p", "Value": port }] }],
+            "Tasks": [{ "Name": "t", "Driver": "exec", "Env": { "V": version }, "Resources": { "MemoryMB": memory } }],
+        })
+    };
+    json!({ "TaskGroups": [group("a", sizes[0]), group("b", sizes[1])] })
+}
+
+/// Updates groups that use 700 MB of a node. Filler has its other 300.
+fn update_to(sizes: [(u16, u32); 2], volumes: &Value) -> String {
+    let (old, new) = (groups([(8000, 200), (8001, 500)], volumes, "1"), groups(sizes, volumes, "2"));
+    decisions(&format!(
+        r#"config {{"PreemptionConfig": {{"ServiceSchedulerEnabled": true}}}}
+        node n mem=1000 volume.v=rw
+        job fill service prio=10 mem=300
+        alloc fill 0 n running
+        job app service {old}
+        alloc app 0 n running group=a id=a port=8000
+        alloc app 0 n running group=b id=b port=8001
+        version app {new}
+        eval app job-register"#
+    ))
+}
+
+#[test]
+fn groups_swap_their_ports_or_memory_without_evicting() {
+    for sizes in [[(8001, 200), (8000, 500)], [(8000, 500), (8001, 200)]] {
+        let decided = update_to(sizes, &json!({}));
+        let is_whole = decided.contains("place a[0]") && decided.contains("place b[0]");
+        assert!(is_whole && !decided.contains("evicts"), "{decided}");
+    }
+}
+
+#[test]
+fn both_go_on_if_only_one_would_fit_after_the_swap() {
+    let decided = update_to([(8001, 200), (8000, 900)], &json!({}));
+    assert!(!decided.contains("place ") && !decided.contains("stop "), "{decided}");
+}
+
+#[test]
+fn groups_with_a_host_volume_swap_where_they_are() {
+    let decided = update_to([(8001, 200), (8000, 500)], &json!({ "v": { "Type": "host", "Source": "v" } }));
+    assert!(decided.contains("place a[0]") && decided.contains("place b[0]"), "{decided}");
+}
