@@ -1,7 +1,6 @@
 //! Updates of several groups that need each other's room, as when two groups swap their ports.
 
 use std::collections::BTreeSet;
-use std::mem::replace;
 use std::sync::Arc;
 
 use model::{AllocId, StopReason, TaskGroup};
@@ -9,41 +8,52 @@ use model::{AllocId, StopReason, TaskGroup};
 use super::writer::{Unplaced, Writer, request};
 use crate::reconcile::{GroupOutcome, PendingPlacement, Stop};
 
+/// Most tries of a swap. Each leaves out one more instance that did not fit.
+const MAX_TRIES: usize = 8;
+
 impl Writer<'_, '_> {
-    /// Replaces allocations one by one. If that leaves some as they are or evicts other work, all are replaced at once if that goes better.
+    /// Replaces allocations one by one. If that leaves some as they are or evicts other work, as many as fit are replaced at once if that goes better.
     pub(super) fn replace_or_swap(&mut self, outcomes: &[GroupOutcome], unplaced: &[Unplaced<'_>]) {
         if self.yields || unplaced.iter().filter(|group| !group.updates.is_empty()).count() < 2 {
             return self.replace_jointly(outcomes, unplaced);
         }
 
         let (placer, builder, failures) = (self.placer.clone(), self.builder.clone(), self.failures.clone());
-        let evicted_before = builder.plan.preemptions.len();
         self.replace_jointly(outcomes, unplaced);
-        let is_complete = self.has_stopped_all(unplaced);
-        if is_complete && self.builder.plan.preemptions.len() == evicted_before {
+        let evicts_nothing =
+            |writer: &Self| writer.builder.plan.preemptions.len() == builder.plan.preemptions.len();
+        let (replaced, was_harmless) = (self.count_replaced(unplaced), evicts_nothing(self));
+        if was_harmless && replaced == count_updates(unplaced) {
             return;
         }
 
-        let one_by_one = (
-            replace(self.placer, placer),
-            replace(self.builder, builder),
-            replace(&mut self.failures, failures),
-        );
-        let is_better = self.swap(outcomes, unplaced)
-            && (!is_complete || self.builder.plan.preemptions.len() == evicted_before);
-        if !is_better {
-            (*self.placer, *self.builder, self.failures) = one_by_one;
+        let one_by_one = (self.placer.clone(), self.builder.clone(), self.failures.clone());
+        let mut rest = unplaced.to_vec();
+        for _ in 0..MAX_TRIES {
+            (*self.placer, *self.builder, self.failures) =
+                (placer.clone(), builder.clone(), failures.clone());
+            let Some((group, index)) = self.swap(outcomes, &rest) else {
+                let swapped = count_updates(&rest);
+                if swapped > replaced || (swapped == replaced && !was_harmless && evicts_nothing(self)) {
+                    return;
+                }
+                break;
+            };
+            // A later step gets to it.
+            rest[group].updates.retain(|place| place.index != index);
         }
+        (*self.placer, *self.builder, self.failures) = one_by_one;
     }
 
-    fn has_stopped_all(&self, unplaced: &[Unplaced<'_>]) -> bool {
+    fn count_replaced(&self, unplaced: &[Unplaced<'_>]) -> usize {
         let stopped: BTreeSet<AllocId> = self.builder.plan.stops.iter().map(|stop| stop.id).collect();
-        let mut replaced = unplaced.iter().flat_map(|group| &group.updates).flat_map(|place| &place.previous);
-        replaced.all(|alloc| stopped.contains(&alloc.id))
+        let previous = unplaced.iter().flat_map(|group| &group.updates).flat_map(|place| &place.previous);
+        previous.filter(|alloc| stopped.contains(&alloc.id)).count()
     }
 
-    /// Stops all predecessors before it places anything. Returns whether every instance has found a node, and none has left its data.
-    fn swap(&mut self, outcomes: &[GroupOutcome], unplaced: &[Unplaced<'_>]) -> bool {
+    /// Stops all predecessors before it places anything. Returns the position of the group and the index of the first instance that finds
+    /// no node, or would have to leave its data.
+    fn swap(&mut self, outcomes: &[GroupOutcome], unplaced: &[Unplaced<'_>]) -> Option<(usize, u32)> {
         for previous in unplaced.iter().flat_map(|group| &group.updates).flat_map(|place| &place.previous) {
             self.placer.stop(previous);
             self.builder.stop(&Stop::new(Arc::clone(previous), StopReason::Updating));
@@ -51,15 +61,21 @@ impl Writer<'_, '_> {
         // A part of it could put an instance beside one that was to leave.
         self.builder.plan.all_at_once = true;
 
-        let has_home =
-            |outcome: &GroupOutcome| self.job.group(&outcome.group).is_some_and(TaskGroup::may_have_home);
-        let (with_home, others): (Vec<_>, Vec<_>) = outcomes
-            .iter()
-            .zip(unplaced)
-            .flat_map(|(outcome, group)| group.updates.iter().map(move |place| (outcome, place)))
-            .partition(|(outcome, _)| has_home(outcome));
-        with_home.into_iter().all(|(outcome, place)| self.stay(outcome, place))
-            && others.into_iter().all(|(outcome, place)| self.place_one(outcome, place, &mut Vec::new()))
+        let job = self.job;
+        let has_home = |group: usize| job.group(&outcomes[group].group).is_some_and(TaskGroup::may_have_home);
+        let groups = unplaced.iter().enumerate();
+        let mut updates: Vec<_> =
+            groups.flat_map(|(at, group)| group.updates.iter().map(move |place| (at, place))).collect();
+        updates.sort_by_key(|(group, _)| !has_home(*group));
+        updates.into_iter().find_map(|(group, place)| {
+            let outcome = &outcomes[group];
+            let is_placed = if has_home(group) {
+                self.stay(outcome, place)
+            } else {
+                self.place_one(outcome, place, &mut Vec::new())
+            };
+            (!is_placed).then_some((group, place.index))
+        })
     }
 
     /// Places an instance on the node with its data, or else on that of its predecessor.
@@ -71,4 +87,8 @@ impl Writer<'_, '_> {
         self.record(outcome, place, placed);
         true
     }
+}
+
+fn count_updates(unplaced: &[Unplaced<'_>]) -> usize {
+    unplaced.iter().map(|group| group.updates.len()).sum()
 }

@@ -51,3 +51,24 @@ fn groups_with_a_host_volume_swap_where_they_are() {
     let decided = update_to([(8001, 200), (8000, 500)], &json!({ "v": { "Type": "host", "Source": "v" } }));
     assert!(decided.contains("place a[0]") && decided.contains("place b[0]"), "{decided}");
 }
+
+#[test]
+fn a_step_with_more_of_one_group_than_of_the_other_swaps_one_pair() {
+    let job = |ports: [u16; 2]| {
+        let mut job = groups(ports.map(|port| (port, 200)), &json!({}), "1");
+        for (group, max_parallel) in [(0, 2), (1, 1)] {
+            job["TaskGroups"][group]["Count"] = json!(2);
+            job["TaskGroups"][group]["Update"] = json!({ "MaxParallel": max_parallel });
+        }
+        job
+    };
+    let decided = decisions(&format!(
+        "node m\nnode n\njob app service {}
+         alloc app 0 m running group=a id=a0 port=8000\nalloc app 1 n running group=a id=a1 port=8000
+         alloc app 0 m running group=b id=b0 port=8001\nalloc app 1 n running group=b id=b1 port=8001
+         version app {}\neval app job-register",
+        job([8000, 8001]),
+        job([8001, 8000]),
+    ));
+    assert_eq!((decided.matches("place ").count(), decided.matches("stop ").count()), (2, 2), "{decided}");
+}
