@@ -150,8 +150,9 @@ impl Writer<'_, '_> {
             self.placer.expect(updates.len() + outcome.place.len());
             for place in updates {
                 self.update(place, |writer| {
-                    writer.place_one(outcome, place, &mut Vec::new())
-                        || group_gives_way(writer.job, writer.builder.failed.get(&outcome.group))
+                    !writer.wait_for_later_steps(outcomes, place)
+                        && (writer.place_one(outcome, place, &mut Vec::new())
+                            || group_gives_way(writer.job, writer.builder.failed.get(&outcome.group)))
                 });
             }
             if outcome.place.is_empty() {

@@ -53,6 +53,21 @@ impl Placer<'_> {
         is_full.then_some(row)
     }
 
+    /// Returns the failure of an instance whose node is full, but has room for it without the earlier versions of its job.
+    pub(crate) fn wait_for_outdated(
+        &mut self,
+        job: &Arc<Job>,
+        group: usize,
+        request: &Request,
+    ) -> Option<Box<AllocMetric>> {
+        let task_group = &job.task_groups[group];
+        let row = self.home(task_group, request)?;
+        let is_full = matches!(self.pass(job, group, request.index).0.verdict(row), Verdict::Exhausted(_));
+        let mut lasting = self.lasting_use(row, job, task_group, request.index);
+        (is_full && has_room(self.cluster.node(row), &mut lasting, task_group))
+            .then(|| self.failure_on(job, group, request.index, row))
+    }
+
     /// Keeps the plan's other placements out of the room that an instance needs at its data, and notes that room for a hold.
     pub(crate) fn keep_home(&mut self, job: &Job, group: usize, request: &Request) {
         let (group, index) = (&job.task_groups[group], request.index);

@@ -198,3 +198,36 @@ fn a_return_to_data_lets_no_other_placement_of_its_plan_take_guarded_room() {
 fn it_passes_the_hold_if_the_other_placements_fit_beside_that() {
     assert!(verified_beside_guards(150, "a").is_complete());
 }
+
+#[test]
+fn an_instance_that_grows_waits_for_the_later_steps_of_a_group_that_shrinks() {
+    let job = |db: u32, worker: u32| {
+        let group = |name: &str, count: u32, memory: u32| {
+            json!({
+                "Name": name, "Count": count, "EphemeralDisk": { "Sticky": name == "db" }, "Update": { "MaxParallel": 1 },
+                "Tasks": [{ "Name": "t", "Driver": "exec", "Resources": { "MemoryMB": memory } }],
+            })
+        };
+        json!({ "TaskGroups": [group("db", 1, db), group("worker", 3, worker)] })
+    };
+    let placed = |db: u32, other_node: &str| {
+        let workers: Vec<_> =
+            (0..3).map(|index| format!("alloc app {index} a running group=worker id=w{index}")).collect();
+        let world = World::parse(&format!(
+            "node a mem=1000\n{other_node}\njob app service {}\nalloc app 0 a running group=db\n{}\nversion app {}\neval app job-register",
+            job(200, 250),
+            workers.join("\n"),
+            job(db, 100),
+        ));
+        run(&world, None)
+            .plan
+            .placements
+            .iter()
+            .map(|run| run.group.to_string())
+            .collect::<Vec<_>>()
+            .join(" ")
+    };
+    assert_eq!(placed(650, "node b mem=2000"), "worker");
+    assert_eq!(placed(650, ""), "worker", "its wait keeps no room from the others");
+    assert_eq!(placed(1100, "node b mem=2000"), "db worker", "it would never fit");
+}
