@@ -165,16 +165,21 @@ impl DeploymentWatcher {
     fn progress_deadline(&self, state: &State, deployment: &Deployment) -> Option<Timestamp> {
         let groups = deployment.groups.iter().filter(|_| deployment.status == DeploymentStatus::Running);
         let latest = deployment.groups.values().map(|group| group.require_progress_by).max()?;
+        let is_promotion_awaited = deployment.groups.values().any(|group| awaits_promotion(state, group));
         groups
             .filter(|(name, _)| !is_healthy_below_count(state, deployment, name))
             .map(|(name, group)| (name, group, scheduler::healthy_instances(state, deployment, name)))
             .filter(|(_, group, healthy)| !complete(group, *healthy) && !awaits_promotion(state, group))
             .filter(|(_, group, _)| !group.require_progress_by.is_never())
+            .filter(|(name, ..)| !(is_promotion_awaited && may_await_room(state, deployment, name)))
             .map(|(name, group, healthy)| {
                 // A group that lacks only excused instances keeps a deadline, as their replacements may find no room.
                 let is_excused =
                     complete(group, healthy + scheduler::excused_instances(state, deployment, name));
                 let mut due = if is_excused { latest } else { group.require_progress_by };
+                if may_await_room(state, deployment, name) {
+                    due = due.max(deployment.modify_time + group.progress_deadline);
+                }
                 if due <= self.confirmed_until
                     && group.unhealthy == 0
                     && let Some(time) =
@@ -298,6 +303,15 @@ fn is_healthy_below_count(state: &State, deployment: &Deployment, group: &str) -
     gang.is_some_and(|gang| gang.min() < gang.size())
         && members().next().is_some()
         && members().all(|alloc| alloc.health.is_some_and(|health| health.healthy == Some(true)))
+}
+
+/// Whether a group with sticky disks may be waiting for the others to shrink, since all that it has placed is healthy. Their progress
+/// counts as its own then.
+fn may_await_room(state: &State, deployment: &Deployment, name: &str) -> bool {
+    let job = state.job_version(&deployment.job, deployment.job_version);
+    deployment.groups.len() > 1
+        && deployment.groups.get(name).is_some_and(|group| group.healthy == group.placed)
+        && job.and_then(|job| job.group(name)).is_some_and(model::TaskGroup::has_fixed_disk)
 }
 
 /// Waits for a person to promote canaries that are all healthy: no deadline counts meanwhile.
