@@ -7,6 +7,7 @@ use model::{Alloc, DeploymentId, Eval, Job, Name, Outcome, QueueRole, TaskGroup}
 use state::Snapshot;
 
 use super::hold::{hold_homes, hold_through_delays, next_hold};
+use super::later_steps::avoid_growing_instances;
 use super::quota_hold::next_quota_hold;
 use super::stay::Stay;
 use super::writer::Writer;
@@ -197,6 +198,7 @@ fn reconcile(
 
     follow_lost_after(scope.snapshot, scope.job, scope.now, followups);
     await_own_stops(scope, &mut outcomes);
+    avoid_growing_instances(scope, &mut outcomes);
     for outcome in &mut outcomes {
         follow_new_rules(scope, outcome, followups);
         await_silent_nodes(scope, outcome);

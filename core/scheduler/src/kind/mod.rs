@@ -4,6 +4,7 @@ mod batch;
 mod generic;
 mod give_way;
 mod hold;
+mod later_steps;
 mod quota_hold;
 mod return_home;
 mod service;

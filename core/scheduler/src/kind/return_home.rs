@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use model::{Alloc, AllocId, NodeId, StopReason, TaskGroup, needs_replacement};
+use model::{Alloc, AllocId, NodeId, StopReason, TaskGroup};
 
 use super::writer::{Unplaced, Writer, request};
 use crate::gang::{GangFailure, GangPlacement, GangRequest, Member, place_gang, wait_for_homes};
@@ -66,41 +66,6 @@ impl Writer<'_, '_> {
         let Some(metric) = self.placer.wait_for_home(&place.job, at, &request) else { return false };
         self.placer.keep_home(&place.job, at, &request);
         self.builder.fail(&outcome.group, Some(metric));
-        true
-    }
-
-    /// Queues the update of an instance that would have to leave its disk only because of neighbours that later steps of the rollout
-    /// replace, and returns whether it did. Its room is not kept, since their replacements may need it meanwhile.
-    pub(super) fn wait_for_later_steps(
-        &mut self,
-        outcomes: &[GroupOutcome],
-        place: &PendingPlacement,
-    ) -> bool {
-        let Some(previous) = place.previous.as_deref().filter(|alloc| has_disk(alloc)) else { return false };
-        let Some(at) = place.job.group_position(&previous.group) else { return false };
-        let key = previous.job_key();
-        // Those that may in turn wait for this instance do not count.
-        let is_replaced_later = |other: &Alloc| {
-            let is_in_this_step = |outcome: &GroupOutcome| {
-                outcome.destructive.iter().any(|(_, alloc)| alloc.id == other.id)
-                    || outcome.stops.iter().any(|stop| stop.alloc.id == other.id)
-            };
-            !other.is_terminal()
-                && other.job_key() == key
-                && other.job.version < place.job.version
-                && place.job.group(&other.group).is_some_and(|group| !group.has_fixed_disk())
-                && other.gang().is_none()
-                && self.snapshot.held_groups(&key).is_none_or(|held| !held.contains(&other.group))
-                && needs_replacement(&other.job, &place.job, &other.group)
-                && !outcomes.iter().any(is_in_this_step)
-        };
-        if self.yields || !self.snapshot.allocs_on_node(previous.node).any(|other| is_replaced_later(other)) {
-            return false;
-        }
-
-        let request = request(self.snapshot, &place.job, at, place);
-        let Some(metric) = self.placer.wait_for_outdated(&place.job, at, &request) else { return false };
-        self.builder.fail(&previous.group, Some(metric));
         true
     }
 
@@ -192,7 +157,7 @@ impl Writer<'_, '_> {
         Ok((placed, failure))
     }
 
-    fn place_at_home(&mut self, outcome: &GroupOutcome, place: &PendingPlacement) -> bool {
+    pub(super) fn place_at_home(&mut self, outcome: &GroupOutcome, place: &PendingPlacement) -> bool {
         let Some(at) = place.job.group_position(&outcome.group) else { return false };
         let mut request = request(self.snapshot, &place.job, at, place);
         let Some(placed) = self.placer.place_at_home(&place.job, at, &mut request) else { return false };

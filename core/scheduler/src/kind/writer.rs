@@ -55,7 +55,9 @@ impl Writer<'_, '_> {
             unplaced
         });
         for (group, outcome) in outcomes.iter().enumerate() {
-            self.place(outcome, &unplaced[group].others);
+            let mut others = unplaced[group].others.clone();
+            others.retain(|place| !self.return_until_later_steps(outcomes, outcome, place));
+            self.place(outcome, &others);
             if let Some(start) = &outcome.gang {
                 self.start_gang(start);
             }

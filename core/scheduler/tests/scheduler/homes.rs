@@ -199,8 +199,9 @@ fn it_passes_the_hold_if_the_other_placements_fit_beside_that() {
     assert!(verified_beside_guards(150, "a").is_complete());
 }
 
-#[test]
-fn an_instance_that_grows_waits_for_the_later_steps_of_a_group_that_shrinks() {
+/// An update in which `db` grows from 200 MB, and three workers shrink from 250 to 100. All are on `a`, which has 1,000.
+/// Returns the group, version and node of each placement.
+fn growing_beside_workers(db: u32, status: &str, other_node: &str) -> Vec<(String, u64, NodeId)> {
     let job = |db: u32, worker: u32| {
         let group = |name: &str, count: u32, memory: u32| {
             json!({
@@ -210,24 +211,41 @@ fn an_instance_that_grows_waits_for_the_later_steps_of_a_group_that_shrinks() {
         };
         json!({ "TaskGroups": [group("db", 1, db), group("worker", 3, worker)] })
     };
-    let placed = |db: u32, other_node: &str| {
-        let workers: Vec<_> =
-            (0..3).map(|index| format!("alloc app {index} a running group=worker id=w{index}")).collect();
-        let world = World::parse(&format!(
-            "node a mem=1000\n{other_node}\njob app service {}\nalloc app 0 a running group=db\n{}\nversion app {}\neval app job-register",
-            job(200, 250),
-            workers.join("\n"),
-            job(db, 100),
-        ));
-        run(&world, None)
-            .plan
-            .placements
-            .iter()
-            .map(|run| run.group.to_string())
-            .collect::<Vec<_>>()
-            .join(" ")
-    };
-    assert_eq!(placed(650, "node b mem=2000"), "worker");
-    assert_eq!(placed(650, ""), "worker", "its wait keeps no room from the others");
-    assert_eq!(placed(1100, "node b mem=2000"), "db worker", "it would never fit");
+    let workers: Vec<_> =
+        (0..3).map(|index| format!("alloc app {index} a running group=worker id=w{index}")).collect();
+    let mut world = World::parse(&format!(
+        "node a mem=1000\n{other_node}\njob app service {}\nalloc app 0 a {status} group=db\n{}\nversion app {}\neval app job-register",
+        job(200, 250),
+        workers.join("\n"),
+        job(db, 100),
+    ));
+    let first = world.state.job_version(&world.eval.as_ref().unwrap().job, 0).unwrap();
+    let stable = model::Job { stable: true, ..model::Job::clone(first) };
+    world.state = Builder::from_state(world.state).job_version(stable).build();
+
+    let plan = run(&world, None).plan;
+    let mut placed: Vec<_> = plan
+        .placements
+        .iter()
+        .map(|run| (run.group.to_string(), run.job_version, run.placements[0].node))
+        .collect();
+    placed.sort();
+    placed
+}
+
+fn on(group: &str, version: u64, node: &str) -> (String, u64, NodeId) {
+    (group.to_owned(), version, node_id(node))
+}
+
+#[test]
+fn an_instance_that_grows_waits_for_the_later_steps_of_a_group_that_shrinks() {
+    let placed = |db, other_node| growing_beside_workers(db, "running", other_node);
+    assert_eq!(placed(650, "node b mem=2000"), [on("worker", 1, "b")]);
+    assert_eq!(placed(650, ""), [on("worker", 1, "a")], "its wait keeps no room from the others");
+    assert_eq!(placed(1100, "node b mem=2000")[0], on("db", 1, "b"), "it would never fit");
+}
+
+#[test]
+fn if_it_has_ended_meanwhile_it_returns_with_the_stable_version() {
+    assert_eq!(growing_beside_workers(650, "complete", "node b mem=2000")[0], on("db", 0, "a"));
 }

@@ -1,0 +1,103 @@
+//! Instances that grow, and fit beside their sticky disks only once later steps of the rollout have shrunk the job's other groups.
+//!
+//! Their room is not kept, since the replacements of those groups may need it meanwhile. These only prefer other nodes.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use model::{Alloc, AllocMetric, GroupAsk, NodeId, needs_replacement};
+
+use super::writer::{Writer, request};
+use crate::reconcile::{GroupOutcome, PendingPlacement, Scope};
+
+/// Has the groups without sticky disks avoid the nodes on which an instance with one is yet to grow.
+pub(super) fn avoid_growing_instances(scope: &Scope<'_>, outcomes: &mut [GroupOutcome]) {
+    let job = scope.job;
+    let has_disk = |name: &str| job.group(name).is_some_and(|group| group.has_fixed_disk());
+    if job.task_groups.len() < 2 || !job.task_groups.iter().any(|group| group.has_fixed_disk()) {
+        return;
+    }
+
+    let will_grow = |alloc: &Alloc| {
+        let (Some(old), Some(new)) = (alloc.task_group(), job.group(&alloc.group)) else { return false };
+        let (old, new) = (GroupAsk::of(old), GroupAsk::of(new));
+        new.cpu_mhz > old.cpu_mhz || new.memory_mb > old.memory_mb || new.cores > old.cores
+    };
+    let live = scope.snapshot.allocs_of_job(&scope.eval.job).filter(|alloc| !alloc.is_terminal());
+    let nodes: BTreeSet<NodeId> =
+        live.filter(|alloc| has_disk(&alloc.group) && will_grow(alloc)).map(|alloc| alloc.node).collect();
+    for outcome in outcomes.iter_mut().filter(|outcome| !has_disk(&outcome.group)) {
+        outcome.reserved.extend(&nodes);
+    }
+}
+
+impl Writer<'_, '_> {
+    /// Queues the update of such an instance, and returns whether it is one.
+    pub(super) fn wait_for_later_steps(
+        &mut self,
+        outcomes: &[GroupOutcome],
+        place: &PendingPlacement,
+    ) -> bool {
+        let Some((previous, metric)) = self.awaits_later_steps(outcomes, place) else { return false };
+        self.builder.fail(&previous.group, Some(metric));
+        true
+    }
+
+    /// Brings such an instance back with the version that it had, if that is stable, and otherwise queues it. Returns whether it is one.
+    pub(super) fn return_until_later_steps(
+        &mut self,
+        outcomes: &[GroupOutcome],
+        outcome: &GroupOutcome,
+        place: &PendingPlacement,
+    ) -> bool {
+        let Some((previous, metric)) = self.awaits_later_steps(outcomes, place) else { return false };
+        let stable =
+            self.snapshot.job_version(&previous.job_key(), previous.job.version).filter(|job| job.stable);
+        let has_returned = stable.is_some_and(|job| {
+            let as_before = PendingPlacement { job: Arc::clone(job), ..place.clone() };
+            self.in_room_of(place.stop_previous.then_some(previous), |writer| {
+                writer.place_at_home(outcome, &as_before)
+            })
+        });
+        if !has_returned {
+            self.builder.fail(&outcome.group, Some(metric));
+            if place.reschedule {
+                self.builder.reschedule_failed(previous);
+            }
+        }
+        true
+    }
+
+    /// Returns the predecessor of such an instance, and its failure on that one's node.
+    fn awaits_later_steps<'p>(
+        &mut self,
+        outcomes: &[GroupOutcome],
+        place: &'p PendingPlacement,
+    ) -> Option<(&'p Alloc, Box<AllocMetric>)> {
+        let previous = place.previous.as_deref().filter(|_| !place.canary && !self.yields)?;
+        let at = place
+            .job
+            .group_position(&previous.group)
+            .filter(|at| place.job.task_groups[*at].has_fixed_disk())?;
+        let key = previous.job_key();
+        // Those that may in turn wait for this instance do not count.
+        let is_replaced_later = |other: &Alloc| {
+            let is_in_this_step = |outcome: &GroupOutcome| {
+                outcome.destructive.iter().any(|(_, alloc)| alloc.id == other.id)
+                    || outcome.stops.iter().any(|stop| stop.alloc.id == other.id)
+            };
+            !other.is_terminal()
+                && other.job_key() == key
+                && other.job.version < place.job.version
+                && place.job.group(&other.group).is_some_and(|group| !group.has_fixed_disk())
+                && other.gang().is_none()
+                && self.snapshot.held_groups(&key).is_none_or(|held| !held.contains(&other.group))
+                && needs_replacement(&other.job, &place.job, &other.group)
+                && !outcomes.iter().any(is_in_this_step)
+        };
+        self.snapshot.allocs_on_node(previous.node).find(|other| is_replaced_later(other))?;
+
+        let request = request(self.snapshot, &place.job, at, place);
+        Some((previous, self.placer.wait_for_outdated(&place.job, at, &request)?))
+    }
+}
