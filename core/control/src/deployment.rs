@@ -305,12 +305,12 @@ fn is_healthy_below_count(state: &State, deployment: &Deployment, group: &str) -
         && members().all(|alloc| alloc.health.is_some_and(|health| health.healthy == Some(true)))
 }
 
-/// Whether a group with sticky disks may be waiting for the others to shrink, since all that it has placed is healthy. Their progress
-/// counts as its own then.
+/// Whether a group with sticky disks may have had to wait for the others to shrink. Their progress counts as its own
+/// until one of its instances is unhealthy.
 fn may_await_room(state: &State, deployment: &Deployment, name: &str) -> bool {
     let job = state.job_version(&deployment.job, deployment.job_version);
     deployment.groups.len() > 1
-        && deployment.groups.get(name).is_some_and(|group| group.healthy == group.placed)
+        && deployment.groups.get(name).is_some_and(|group| group.unhealthy == 0)
         && job.and_then(|job| job.group(name)).is_some_and(model::TaskGroup::has_fixed_disk)
 }
 
