@@ -7,8 +7,6 @@ use model::{Alloc, AllocId, NodeId, StopReason, TaskGroup};
 
 use super::writer::{Unplaced, Writer, request};
 use crate::gang::{GangFailure, GangPlacement, GangRequest, Member, place_gang, wait_for_homes};
-use crate::place::Placer;
-use crate::plan_builder::PlanBuilder;
 use crate::reconcile::{GroupOutcome, PendingPlacement, Stop};
 
 /// Most tries in which instances count on the room of allocations that are replaced with them.
@@ -85,8 +83,7 @@ impl Writer<'_, '_> {
             if self.yields || leaving.len() == homes.len() {
                 break;
             }
-            let before =
-                (Placer::clone(self.placer), PlanBuilder::clone(self.builder), self.failures.clone());
+            let before = self.save();
             let mut rest = unplaced.to_vec();
             if self.return_in_room_of(&leaving, outcomes, &mut rest) {
                 self.replace_or_swap(outcomes, &rest);
@@ -101,7 +98,7 @@ impl Writer<'_, '_> {
             } else {
                 homes.clear();
             }
-            (*self.placer, *self.builder, self.failures) = before;
+            self.restore(before);
         }
         None
     }

@@ -3,13 +3,16 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use model::{AllocId, StopReason, TaskGroup};
+use model::{AllocId, AllocMetric, StopReason, TaskGroup};
 
-use super::writer::{Unplaced, Writer, request};
+use super::writer::{Saved, Unplaced, Writer, request};
 use crate::reconcile::{GroupOutcome, PendingPlacement, Stop};
 
-/// Most tries of a swap. Each leaves out one more instance that did not fit.
-const MAX_TRIES: usize = 8;
+/// Most tries of a swap. Each leaves out the instances that did not fit in the last.
+const MAX_TRIES: usize = 4;
+
+/// The position of a group, and an index in it.
+type Instance = (usize, u32);
 
 impl Writer<'_, '_> {
     /// Replaces allocations one by one. If that leaves some as they are or evicts other work, as many as fit are replaced at once if that goes better.
@@ -18,31 +21,50 @@ impl Writer<'_, '_> {
             return self.replace_jointly(outcomes, unplaced);
         }
 
-        let (placer, builder, failures) = (self.placer.clone(), self.builder.clone(), self.failures.clone());
+        let before = self.save();
         self.replace_jointly(outcomes, unplaced);
         let evicts_nothing =
-            |writer: &Self| writer.builder.plan.preemptions.len() == builder.plan.preemptions.len();
+            |writer: &Self| writer.builder.plan.preemptions.len() == before.builder.plan.preemptions.len();
         let (replaced, was_harmless) = (self.count_replaced(unplaced), evicts_nothing(self));
         if was_harmless && replaced == count_updates(unplaced) {
             return;
         }
 
-        let one_by_one = (self.placer.clone(), self.builder.clone(), self.failures.clone());
-        let mut rest = unplaced.to_vec();
+        let one_by_one = self.save();
+        let (mut rest, mut left_out) = (unplaced.to_vec(), BTreeSet::new());
         for _ in 0..MAX_TRIES {
-            (*self.placer, *self.builder, self.failures) =
-                (placer.clone(), builder.clone(), failures.clone());
-            let Some((group, index)) = self.swap(outcomes, &rest) else {
+            self.restore(before.clone());
+            let failed = self.swap(outcomes, &rest);
+            if failed.is_empty() {
                 let swapped = count_updates(&rest);
                 if swapped > replaced || (swapped == replaced && !was_harmless && evicts_nothing(self)) {
-                    return;
+                    return self.queue_left_out(outcomes, &left_out, &one_by_one);
                 }
                 break;
-            };
-            // A later step gets to it.
-            rest[group].updates.retain(|place| place.index != index);
+            }
+            left_out.extend(failed);
+            for (at, group) in rest.iter_mut().enumerate() {
+                group.updates.retain(|place| !left_out.contains(&(at, place.index)));
+            }
         }
-        (*self.placer, *self.builder, self.failures) = one_by_one;
+        self.restore(one_by_one);
+    }
+
+    /// Without a deployment, no later step would get to the instances that a swap leaves out.
+    fn queue_left_out(
+        &mut self,
+        outcomes: &[GroupOutcome],
+        left_out: &BTreeSet<Instance>,
+        one_by_one: &Saved<'_>,
+    ) {
+        for (group, _) in left_out.iter().filter(|_| self.deployment.is_none()) {
+            let name = &outcomes[*group].group;
+            let metric = one_by_one.builder.failed.get(name);
+            self.builder.fail(
+                name,
+                metric.map(|metric| Box::new(AllocMetric { coalesced_failures: 0, ..metric.clone() })),
+            );
+        }
     }
 
     fn count_replaced(&self, unplaced: &[Unplaced<'_>]) -> usize {
@@ -51,9 +73,8 @@ impl Writer<'_, '_> {
         previous.filter(|alloc| stopped.contains(&alloc.id)).count()
     }
 
-    /// Stops all predecessors before it places anything. Returns the position of the group and the index of the first instance that finds
-    /// no node, or would have to leave its data.
-    fn swap(&mut self, outcomes: &[GroupOutcome], unplaced: &[Unplaced<'_>]) -> Option<(usize, u32)> {
+    /// Stops all predecessors before it places anything. Returns the instances that find no node, or would have to leave their data.
+    fn swap(&mut self, outcomes: &[GroupOutcome], unplaced: &[Unplaced<'_>]) -> Vec<Instance> {
         for previous in unplaced.iter().flat_map(|group| &group.updates).flat_map(|place| &place.previous) {
             self.placer.stop(previous);
             self.builder.stop(&Stop::new(Arc::clone(previous), StopReason::Updating));
@@ -67,7 +88,7 @@ impl Writer<'_, '_> {
         let mut updates: Vec<_> =
             groups.flat_map(|(at, group)| group.updates.iter().map(move |place| (at, place))).collect();
         updates.sort_by_key(|(group, _)| !has_home(*group));
-        updates.into_iter().find_map(|(group, place)| {
+        let failed = updates.into_iter().filter_map(|(group, place)| {
             let outcome = &outcomes[group];
             let is_placed = if has_home(group) {
                 self.stay(outcome, place)
@@ -75,7 +96,8 @@ impl Writer<'_, '_> {
                 self.place_one(outcome, place, &mut Vec::new())
             };
             (!is_placed).then_some((group, place.index))
-        })
+        });
+        failed.collect()
     }
 
     /// Places an instance on the node with its data, or else on that of its predecessor.

@@ -42,7 +42,23 @@ pub(super) struct Unplaced<'o> {
     pub(super) others: Vec<&'o PendingPlacement>,
 }
 
-impl Writer<'_, '_> {
+/// The plan as it was before a try.
+#[derive(Clone)]
+pub(super) struct Saved<'a> {
+    placer: Placer<'a>,
+    pub(super) builder: PlanBuilder<'a>,
+    failures: BTreeMap<(u64, usize), usize>,
+}
+
+impl<'a> Writer<'_, 'a> {
+    pub(super) fn save(&self) -> Saved<'a> {
+        Saved { placer: self.placer.clone(), builder: self.builder.clone(), failures: self.failures.clone() }
+    }
+
+    pub(super) fn restore(&mut self, saved: Saved<'a>) {
+        (*self.placer, *self.builder, self.failures) = (saved.placer, saved.builder, saved.failures);
+    }
+
     /// Writes outcomes that are in the order of the job's groups.
     pub(super) fn write(&mut self, outcomes: &[GroupOutcome]) {
         outcomes.iter().for_each(|outcome| self.stop_and_update(outcome));
@@ -130,8 +146,7 @@ impl Writer<'_, '_> {
             if expected == 0 {
                 break;
             }
-            let before =
-                (Placer::clone(self.placer), PlanBuilder::clone(self.builder), self.failures.clone());
+            let before = self.save();
             for alloc in &leaving {
                 self.placer.unmount(alloc);
             }
@@ -140,7 +155,7 @@ impl Writer<'_, '_> {
             if leaving.len() == expected {
                 return;
             }
-            (*self.placer, *self.builder, self.failures) = before;
+            self.restore(before);
         }
         self.replace(outcomes, unplaced);
     }

@@ -56,19 +56,42 @@ fn groups_with_a_host_volume_swap_where_they_are() {
 fn a_step_with_more_of_one_group_than_of_the_other_swaps_one_pair() {
     let job = |ports: [u16; 2]| {
         let mut job = groups(ports.map(|port| (port, 200)), &json!({}), "1");
-        for (group, max_parallel) in [(0, 2), (1, 1)] {
-            job["TaskGroups"][group]["Count"] = json!(2);
+        for (group, max_parallel) in [(0, 10), (1, 1)] {
+            job["TaskGroups"][group]["Count"] = json!(10);
             job["TaskGroups"][group]["Update"] = json!({ "MaxParallel": max_parallel });
         }
         job
     };
-    let decided = decisions(&format!(
-        "node m\nnode n\njob app service {}
-         alloc app 0 m running group=a id=a0 port=8000\nalloc app 1 n running group=a id=a1 port=8000
-         alloc app 0 m running group=b id=b0 port=8001\nalloc app 1 n running group=b id=b1 port=8001
-         version app {}\neval app job-register",
-        job([8000, 8001]),
-        job([8001, 8000]),
-    ));
+    let node = |index: u32| {
+        format!(
+            "node n{index}
+             alloc app {index} n{index} running group=a id=a{index} port=8000
+             alloc app {index} n{index} running group=b id=b{index} port=8001"
+        )
+    };
+    let nodes = Vec::from_iter((0..10).map(node)).join("\n");
+    let (old, new) = (job([8000, 8001]), job([8001, 8000]));
+    let decided =
+        decisions(&format!("job app service {old}\n{nodes}\nversion app {new}\neval app job-register"));
     assert_eq!((decided.matches("place ").count(), decided.matches("stop ").count()), (2, 2), "{decided}");
+}
+
+#[test]
+fn a_group_that_a_swap_leaves_out_is_queued() {
+    let job = |ports: [u16; 2], memory: u32| {
+        let mut job = groups(ports.map(|port| (port, 200)), &json!({}), "1");
+        let task = json!({ "Name": "t", "Driver": "exec", "Resources": { "MemoryMB": memory } });
+        let all = job["TaskGroups"].as_array_mut().unwrap();
+        all.push(json!({ "Name": "c", "Count": 1, "Tasks": [task] }));
+        all.iter_mut().for_each(|group| group["Update"] = json!({ "MaxParallel": 0 }));
+        job
+    };
+    let decided = decisions(&format!(
+        "node n mem=1000\njob app service {}
+         alloc app 0 n running group=a id=a port=8000\nalloc app 0 n running group=b id=b port=8001
+         alloc app 0 n running group=c id=c\nversion app {}\neval app job-register",
+        job([8000, 8001], 100),
+        job([8001, 8000], 2000),
+    ));
+    assert!(decided.matches("place ").count() == 2 && decided.contains("failed c 1"), "{decided}");
 }
