@@ -9,6 +9,7 @@ use state::Snapshot;
 use super::hold::{hold_homes, hold_through_delays, next_hold};
 use super::later_steps::avoid_growing_instances;
 use super::quota_hold::next_quota_hold;
+use super::resize::crowded_by_old_version;
 use super::stay::Stay;
 use super::writer::Writer;
 use crate::cluster::Cluster;
@@ -27,8 +28,16 @@ pub(super) const FOLLOWUP_SALT: u128 = 0x666f_6c6c_6f77_7570 << 64;
 
 /// Runs the whole scheduler for a service or batch job.
 pub(super) fn run(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>, batch: bool) -> Outcome {
-    let outcome = plan(snapshot, eval, options, batch, &BindingHolds::default());
+    let plan = |spared: &BindingHolds, crowded: &BTreeSet<Name>| {
+        plan(snapshot, eval, options, batch, spared, crowded)
+    };
+    let mut outcome = plan(&BindingHolds::default(), &BTreeSet::new());
     let Some(job) = snapshot.job(&eval.job) else { return outcome };
+
+    let crowded = crowded_by_old_version(snapshot, job, &outcome);
+    if !crowded.is_empty() {
+        outcome = plan(&BindingHolds::default(), &crowded);
+    }
 
     // Held room is the last choice even for a job that may take it, unless its data is there.
     let passed = BindingHolds::passed_by(snapshot, job, eval.priority, options.now);
@@ -43,7 +52,7 @@ pub(super) fn run(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>, batch
     {
         return outcome;
     }
-    let elsewhere = plan(snapshot, eval, options, batch, &passed);
+    let elsewhere = plan(&passed, &crowded);
     if elsewhere.eval.queued == outcome.eval.queued && elsewhere.plan.preemptions.is_empty() {
         elsewhere
     } else {
@@ -66,6 +75,7 @@ fn plan(
     options: &Options<'_>,
     batch: bool,
     spared: &BindingHolds,
+    crowded: &BTreeSet<Name>,
 ) -> Outcome {
     let stored = job_to_run(snapshot, eval).cloned();
     let gone = stored.is_none();
@@ -85,6 +95,7 @@ fn plan(
         now: options.now,
         batch,
         held: false,
+        crowded,
         deployment: deployments.current.clone(),
         old_deployment: deployments.old.clone(),
     };

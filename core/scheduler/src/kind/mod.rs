@@ -6,6 +6,7 @@ mod give_way;
 mod hold;
 mod later_steps;
 mod quota_hold;
+mod resize;
 mod return_home;
 mod service;
 mod stay;

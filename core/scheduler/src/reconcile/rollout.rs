@@ -98,7 +98,19 @@ pub(super) struct Step<'a> {
     pub(super) placed: usize,
 }
 
-impl Step<'_> {
+impl<'a> Step<'a> {
+    /// Missing instances that wait for the room which the update frees do not hold it back.
+    pub(super) fn new(
+        scope: &Scope<'_>,
+        group: &'a TaskGroup,
+        count: usize,
+        staying: &'a [Arc<Alloc>],
+        missing: usize,
+    ) -> Self {
+        let waiting = if scope.crowded.contains(group.name.as_str()) { missing } else { 0 };
+        Self { group, count: count.saturating_sub(waiting), staying, placed: missing - waiting }
+    }
+
     /// Replaces as many as may be at once, the broken ones first. One that shares its number gives it up; a double waits until
     /// another is free.
     pub(super) fn replace(

@@ -1,8 +1,9 @@
 //! Input of every step of a reconciliation.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use model::{Alloc, ClientStatus, Deployment, DeploymentStatus, Eval, EvalStatus, Job, Timestamp};
+use model::{Alloc, ClientStatus, Deployment, DeploymentStatus, Eval, EvalStatus, Job, Name, Timestamp};
 use state::State;
 
 /// One job in one evaluation.
@@ -15,6 +16,8 @@ pub(crate) struct Scope<'a> {
     pub(crate) batch: bool,
     /// A newer version waits for dependencies, so every allocation keeps the version that it has.
     pub(crate) held: bool,
+    /// The groups whose missing instances find no room before an update has made the others smaller.
+    pub(crate) crowded: &'a BTreeSet<Name>,
     /// Deployment of the job's current version, or the failed one that it inherits.
     pub(crate) deployment: Option<Arc<Deployment>>,
     /// Deployment of an earlier version, or one that is over.
