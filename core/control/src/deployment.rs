@@ -178,7 +178,7 @@ impl DeploymentWatcher {
                     complete(group, healthy + scheduler::excused_instances(state, deployment, name));
                 let mut due = if is_excused { latest } else { group.require_progress_by };
                 if may_await_room(state, deployment, name) {
-                    due = due.max(deployment.modify_time + group.progress_deadline);
+                    due = latest.max(deployment.modify_time + group.progress_deadline);
                 }
                 if due <= self.confirmed_until
                     && group.unhealthy == 0
@@ -309,8 +309,9 @@ fn is_healthy_below_count(state: &State, deployment: &Deployment, group: &str) -
 /// until one of its instances is unhealthy.
 fn may_await_room(state: &State, deployment: &Deployment, name: &str) -> bool {
     let job = state.job_version(&deployment.job, deployment.job_version);
+    let has_canaries = |group: &DeploymentGroup| group.desired_canaries > 0 && !group.promoted;
     deployment.groups.len() > 1
-        && deployment.groups.get(name).is_some_and(|group| group.unhealthy == 0)
+        && deployment.groups.get(name).is_some_and(|group| group.unhealthy == 0 && !has_canaries(group))
         && job.and_then(|job| job.group(name)).is_some_and(model::TaskGroup::has_fixed_disk)
 }
 

@@ -51,6 +51,7 @@ mod rebalancing;
 mod reference;
 mod repairs;
 mod requests;
+mod resizes;
 mod returns;
 mod rollbacks;
 mod root_keys;

@@ -1,12 +1,13 @@
 //! Instances that grow, and fit beside their sticky disks only once later steps of the rollout have shrunk the job's other groups.
 //!
-//! Their room is not kept, since the replacements of those groups may need it meanwhile. These only prefer other nodes.
+//! Their room is held against other jobs. The replacements of those groups may need it meanwhile, so they only prefer other nodes.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::{Alloc, AllocMetric, GroupAsk, NodeId, needs_replacement};
+use model::{Alloc, AllocMetric, Job, NodeId, needs_replacement};
 
+use super::resize::needs_less;
 use super::writer::{Writer, request};
 use crate::reconcile::{GroupOutcome, PendingPlacement, Scope};
 
@@ -19,13 +20,15 @@ pub(super) fn avoid_growing_instances(scope: &Scope<'_>, outcomes: &mut [GroupOu
     }
 
     let will_grow = |alloc: &Alloc| {
-        let (Some(old), Some(new)) = (alloc.task_group(), job.group(&alloc.group)) else { return false };
-        let (old, new) = (GroupAsk::of(old), GroupAsk::of(new));
-        new.cpu_mhz > old.cpu_mhz || new.memory_mb > old.memory_mb || new.cores > old.cores
+        alloc.task_group().zip(job.group(&alloc.group)).is_some_and(|(old, new)| needs_less(old, new))
     };
     let live = scope.snapshot.allocs_of_job(&scope.eval.job).filter(|alloc| !alloc.is_terminal());
-    let nodes: BTreeSet<NodeId> =
-        live.filter(|alloc| has_disk(&alloc.group) && will_grow(alloc)).map(|alloc| alloc.node).collect();
+    let replaced = outcomes.iter().flat_map(|outcome| {
+        let updated = outcome.destructive.iter().map(|(_, alloc)| alloc);
+        updated.chain(outcome.place.iter().flat_map(|place| &place.previous))
+    });
+    let growing = live.chain(replaced).filter(|alloc| has_disk(&alloc.group) && will_grow(alloc));
+    let nodes: BTreeSet<NodeId> = growing.map(|alloc| alloc.node).collect();
     for outcome in outcomes.iter_mut().filter(|outcome| !has_disk(&outcome.group)) {
         outcome.reserved.extend(&nodes);
     }
@@ -95,9 +98,23 @@ impl Writer<'_, '_> {
                 && needs_replacement(&other.job, &place.job, &other.group)
                 && !outcomes.iter().any(is_in_this_step)
         };
-        self.snapshot.allocs_on_node(previous.node).find(|other| is_replaced_later(other))?;
+        let snapshot = self.snapshot;
+        let later = snapshot.allocs_on_node(previous.node).filter(|other| is_replaced_later(other));
+        let by_group: BTreeMap<_, _> = later.map(|other| (&other.group, other)).collect();
+        by_group.into_values().find(|other| self.can_make_way(&place.job, other))?;
 
         let request = request(self.snapshot, &place.job, at, place);
         Some((previous, self.placer.wait_for_outdated(&place.job, at, &request)?))
+    }
+
+    /// Whether the replacement of an allocation frees something or can go to free room. Otherwise it may need that of the instance.
+    fn can_make_way(&mut self, job: &Arc<Job>, old: &Alloc) -> bool {
+        let (Some(at), Some(old_group)) = (job.group_position(&old.group), old.task_group()) else {
+            return false;
+        };
+        let group = &job.task_groups[at];
+        needs_less(group, old_group)
+            || group.networks != old_group.networks
+            || self.placer.has_free_room(job, at, old.index)
     }
 }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use model::{Alloc, AllocId, AllocMetric, DesiredStatus, GroupAsk, HeldRoom, Job, Name, TaskGroup};
+use model::{Alloc, AllocId, AllocMetric, Assigned, DesiredStatus, GroupAsk, HeldRoom, Job, Name, TaskGroup};
 
 use super::change::{Change, ChangeKind};
 use super::placer::{Placed, Placer};
@@ -53,7 +53,8 @@ impl Placer<'_> {
         is_full.then_some(row)
     }
 
-    /// Returns the failure of an instance whose node is full, but has room for it without the earlier versions of its job.
+    /// Returns the failure of an instance whose node is full, but has room for it without the earlier versions of its job, and notes
+    /// that room for a hold.
     pub(crate) fn wait_for_outdated(
         &mut self,
         job: &Arc<Job>,
@@ -63,25 +64,43 @@ impl Placer<'_> {
         let task_group = &job.task_groups[group];
         let row = self.home(task_group, request)?;
         let is_full = matches!(self.pass(job, group, request.index).0.verdict(row), Verdict::Exhausted(_));
-        let mut lasting = self.lasting_use(row, job, task_group, request.index);
-        (is_full && has_room(self.cluster.node(row), &mut lasting, task_group))
-            .then(|| self.failure_on(job, group, request.index, row))
+        if !is_full
+            || !has_room(
+                self.cluster.node(row),
+                &mut self.lasting_use(row, job, task_group, request.index),
+                task_group,
+            )
+        {
+            return None;
+        }
+        self.note_home(row, job, task_group, request.index);
+        Some(self.failure_on(job, group, request.index, row))
+    }
+
+    /// Whether an instance fits on some node as it is.
+    pub(crate) fn has_free_room(&mut self, job: &Arc<Job>, group: usize, index: u32) -> bool {
+        let (pass, cluster) = self.pass(job, group, index);
+        (0..cluster.len()).any(|row| pass.verdict(row) == Verdict::Open)
     }
 
     /// Keeps the plan's other placements out of the room that an instance needs at its data, and notes that room for a hold.
     pub(crate) fn keep_home(&mut self, job: &Job, group: usize, request: &Request) {
         let (group, index) = (&job.task_groups[group], request.index);
         let Some(row) = self.home(group, request) else { return };
-        let (node, used) = (self.cluster.id(row), self.lasting_use(row, job, group, index));
-        let Ok(Picked { assigned, .. }) = pick(self.cluster.node(row), &used, group, AllocId::NONE) else {
-            return;
-        };
+        let Some(assigned) = self.note_home(row, job, group, index) else { return };
         self.cluster.add(
             row,
             &Claim { id: AllocId::NONE, ask: GroupAsk::of(group), group: None, assigned: &assigned, index },
         );
+        let node = self.cluster.id(row);
         let name = Name::from(group.name.as_str());
         self.log.push(Change { node, row: Some(row), group: name, kind: ChangeKind::Added, live: true });
+    }
+
+    /// Notes for a hold the room that an instance needs on a row, and returns what it would get there.
+    fn note_home(&mut self, row: usize, job: &Job, group: &TaskGroup, index: u32) -> Option<Assigned> {
+        let (node, used) = (self.cluster.id(row), self.lasting_use(row, job, group, index));
+        let Picked { assigned, .. } = pick(self.cluster.node(row), &used, group, AllocId::NONE).ok()?;
 
         let leaving = self.snapshot().allocs_on_node(node).filter(|alloc| !alloc.client_terminal());
         let leaving =
@@ -91,9 +110,10 @@ impl Placer<'_> {
         room.awaited.extend(leaving.map(|alloc| alloc.id));
         room.awaited.sort_unstable();
         room.awaited.dedup();
+        Some(assigned)
     }
 
-    /// Returns the room that [`Self::keep_home`] has kept, in the order of the nodes.
+    /// Returns the room that was noted for a hold, in the order of the nodes.
     pub(crate) fn awaited_homes(&self) -> Vec<HeldRoom> {
         self.awaited_homes.values().cloned().collect()
     }

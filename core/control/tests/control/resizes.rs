@@ -1,0 +1,114 @@
+//! Rollouts that change the size of instances on a node of 4,000 MHz that is nearly full.
+
+use control::request::promote_deployment;
+use model::{DeploymentStatus, EphemeralDisk, Job, Nanos, TaskGroup};
+use testkit::{eval_id, node_id};
+
+use crate::cluster::Cluster;
+use crate::farm::with_cpu;
+use crate::returns::{BOTH, last_deployment, play, start};
+use crate::servers::{add_node, counted, register};
+use crate::twins::Twins;
+
+/// A service of one group, with this many instances of so many MHz.
+fn sized(id: &str, (count, mhz): (i64, i64)) -> Job {
+    with_cpu(counted(id, count), mhz)
+}
+
+/// A service with a sticky group `db` and a group `web`.
+fn application(db: (i64, i64), web: (i64, i64), canaries: i64) -> Job {
+    let group =
+        |name: &str, size| TaskGroup { name: name.to_owned(), ..sized("app", size).task_groups[0].clone() };
+    let (mut db, mut web) = (group("db", db), group("web", web));
+    db.ephemeral_disk = Some(EphemeralDisk { sticky: true, migrate: false, size_mb: 300 });
+    web.update.as_mut().expect("a job of the testkit has one").canary = canaries;
+    Job { task_groups: vec![db, web].into(), ..counted("app", 1) }
+}
+
+fn submit(twins: &mut Twins, job: Job) {
+    twins.job = job;
+    twins.submit();
+}
+
+/// Returns the version of each instance of `db`, all of which have to be on the first node.
+#[track_caller]
+fn databases(twins: &Twins) -> Vec<u64> {
+    let mut live = twins.live();
+    live.retain(|alloc| &*alloc.group == "db");
+    assert!(live.iter().all(|alloc| alloc.node == node_id(1)), "one has left its disk");
+    live.iter().map(|alloc| alloc.job.version).collect()
+}
+
+fn promote(twins: &mut Twins) {
+    let state = &twins.cluster.state;
+    let id = state.latest_deployment(&twins.key()).expect("a deployment").id;
+    let command = promote_deployment(state, twins.cluster.now, id, None, eval_id(state.index));
+    twins.cluster.commit(command.expect("its canary is healthy"));
+}
+
+#[test]
+fn more_but_smaller_instances_replace_the_old_ones_one_at_a_time() {
+    for (old, new) in [((2, 1_900), (4, 950)), ((3, 1_300), (4, 950)), ((4, 1_900), (4, 950))] {
+        let mut twins = Twins { cluster: Cluster::new(1), job: sized("app", old) };
+        add_node(&mut twins.cluster, 1);
+        twins.submit();
+        play(&mut twins, &[1], 10);
+
+        submit(&mut twins, sized("app", new));
+        let stopping = twins.cluster.state.allocs().filter(|alloc| alloc.desired.is_terminal());
+        assert_eq!(stopping.count(), 1, "{old:?}");
+        play(&mut twins, &[1], 120);
+        assert_eq!(
+            (twins.live().len(), last_deployment(&twins)),
+            (4, (1, DeploymentStatus::Successful)),
+            "{old:?}"
+        );
+    }
+}
+
+#[test]
+fn missing_instances_hold_back_an_update_that_frees_nothing_for_them() {
+    let mut twins = Twins { cluster: Cluster::new(1), job: sized("app", (4, 1_900)) };
+    add_node(&mut twins.cluster, 1);
+    twins.submit();
+    play(&mut twins, &[1], 10);
+
+    twins.edit();
+    play(&mut twins, &[1], 60);
+    assert_eq!(Vec::from_iter(twins.live().iter().map(|alloc| alloc.job.version)), [0, 0]);
+}
+
+#[test]
+fn a_database_waits_beyond_its_deadline_for_a_promotion_that_frees_its_room() {
+    let (mut twins, _) = start(application((2, 1_100), (1, 1_200), 1));
+    submit(&mut twins, application((2, 1_500), (1, 600), 1));
+    play(&mut twins, &BOTH, 700);
+    assert_eq!((databases(&twins), last_deployment(&twins)), (vec![1, 0], (1, DeploymentStatus::Running)));
+
+    promote(&mut twins);
+    play(&mut twins, &BOTH, 60);
+    assert_eq!((databases(&twins), last_deployment(&twins)), (vec![1, 1], (1, DeploymentStatus::Successful)));
+}
+
+#[test]
+fn no_other_job_takes_the_room_that_it_waits_for() {
+    let (mut twins, _) = start(application((1, 1_500), (1, 1_500), 1));
+    submit(&mut twins, application((1, 3_400), (1, 500), 1));
+    play(&mut twins, &BOTH, 60);
+    register(&mut twins.cluster, sized("other", (2, 800)), 9_000);
+    twins.cluster.pass(Nanos::from_secs(1));
+
+    promote(&mut twins);
+    play(&mut twins, &BOTH, 60);
+    assert_eq!(databases(&twins), [1]);
+}
+
+#[test]
+fn canaries_of_a_sticky_group_that_fit_nowhere_fail_the_deployment() {
+    let (mut twins, _) = start(application((2, 1_000), (1, 500), 1));
+    let mut job = application((2, 3_000), (1, 600), 1);
+    job.task_groups[0].update.as_mut().expect("a job of the testkit has one").canary = 2;
+    submit(&mut twins, job);
+    play(&mut twins, &BOTH, 700);
+    assert_eq!(last_deployment(&twins), (1, DeploymentStatus::Failed));
+}
