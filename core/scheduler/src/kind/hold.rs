@@ -91,7 +91,13 @@ pub(super) fn hold_homes(
     let is_held = plan.placements.is_empty()
         && in_force()
             .is_some_and(|held| held.eval.id != eval.id && held.eval.wait_until > now && **held.hold == hold);
-    if is_held || now >= hold.expires(snapshot.config.queue().hold_limit) {
+    if now >= hold.expires(snapshot.config.queue().hold_limit) {
+        followups.wait_for(snapshot, now, CAUSE);
+        // It holds nothing, and tells the next poll since when.
+        if let Some(poll) = followups.created.iter_mut().find(|eval| eval.is_poll()) {
+            poll.hold = Some(Arc::new(Hold { nodes: Vec::new(), ..hold }));
+        }
+    } else if is_held {
         followups.wait_for(snapshot, now, CAUSE);
     } else {
         followups.poll(now, CAUSE).hold = Some(Arc::new(hold));
