@@ -178,7 +178,10 @@ impl DeploymentWatcher {
                     complete(group, healthy + scheduler::excused_instances(state, deployment, name));
                 let mut due = if is_excused { latest } else { group.require_progress_by };
                 if may_await_room(state, deployment, name) {
-                    due = latest.max(deployment.modify_time + group.progress_deadline);
+                    let unfinished =
+                        deployment.groups.values().filter(|other| !complete(other, other.healthy));
+                    let own = due.max(deployment.modify_time + group.progress_deadline);
+                    due = unfinished.map(|other| other.require_progress_by).fold(own, Ord::max);
                 }
                 if due <= self.confirmed_until
                     && group.unhealthy == 0

@@ -1,7 +1,8 @@
 //! Rollouts that change the size of instances on a node of 4,000 MHz that is nearly full.
 
 use control::request::promote_deployment;
-use model::{DeploymentStatus, EphemeralDisk, Job, Nanos, TaskGroup};
+use model::{DeploymentStatus, EphemeralDisk, Job, Nanos, QueueConfig, SchedulerConfig, TaskGroup};
+use state::Command;
 use testkit::{eval_id, node_id};
 
 use crate::cluster::Cluster;
@@ -73,6 +74,8 @@ fn missing_instances_hold_back_an_update_that_frees_nothing_for_them() {
     twins.submit();
     play(&mut twins, &[1], 10);
 
+    let resources = twins.job.task_groups[0].tasks[0].resources.as_mut().expect("set by the testkit");
+    resources.memory_mb -= 1;
     twins.edit();
     play(&mut twins, &[1], 60);
     assert_eq!(Vec::from_iter(twins.live().iter().map(|alloc| alloc.job.version)), [0, 0]);
@@ -111,4 +114,35 @@ fn canaries_of_a_sticky_group_that_fit_nowhere_fail_the_deployment() {
     submit(&mut twins, job);
     play(&mut twins, &BOTH, 700);
     assert_eq!(last_deployment(&twins), (1, DeploymentStatus::Failed));
+}
+
+#[test]
+fn no_instance_is_added_in_the_room_of_an_old_one_before_the_first_new_one_is_healthy() {
+    let mut twins = Twins { cluster: Cluster::new(1), job: sized("app", (2, 1_900)) };
+    add_node(&mut twins.cluster, 1);
+    twins.submit();
+    play(&mut twins, &[1], 10);
+    submit(&mut twins, sized("app", (4, 950)));
+
+    let old = twins.cluster.state.allocs().find(|alloc| alloc.desired.is_terminal()).cloned().unwrap();
+    twins.end(&old, false);
+    twins.submit();
+    assert_eq!(twins.live().len(), 2);
+}
+
+#[test]
+fn the_hold_on_a_databases_room_expires_for_good() {
+    let (mut twins, _) = start(application((1, 1_500), (1, 1_500), 1));
+    submit(&mut twins, application((1, 3_400), (1, 500), 1));
+    play(&mut twins, &BOTH, 60);
+    assert_eq!(twins.cluster.state.holds().count(), 1);
+
+    let mut config = SchedulerConfig::clone(&twins.cluster.state.config);
+    config.queue = Some(QueueConfig { hold_limit: Nanos::from_mins(2), ..config.queue().clone() });
+    twins.cluster.commit(Command::SetSchedulerConfig { config: Box::new(config), cas: None });
+    play(&mut twins, &BOTH, 120);
+    for _ in 0..10 {
+        play(&mut twins, &BOTH, 15);
+        assert_eq!(twins.cluster.state.holds().count(), 0);
+    }
 }

@@ -9,7 +9,7 @@ use state::Snapshot;
 use super::hold::{hold_homes, hold_through_delays, next_hold};
 use super::later_steps::avoid_growing_instances;
 use super::quota_hold::next_quota_hold;
-use super::resize::crowded_by_old_version;
+use super::resize::{crowded_by_old_version, defer_added_instances};
 use super::stay::Stay;
 use super::writer::Writer;
 use crate::cluster::Cluster;
@@ -213,6 +213,7 @@ fn reconcile(
     for outcome in &mut outcomes {
         follow_new_rules(scope, outcome, followups);
         await_silent_nodes(scope, outcome);
+        defer_added_instances(scope, outcome);
     }
     if let Some(cause) = outcomes.iter().find_map(|outcome| outcome.wait.as_ref()) {
         followups.wait_for(scope.snapshot, scope.now, cause);

@@ -1,9 +1,16 @@
 //! New versions that change the size of a group's instances.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use model::{GroupAsk, Job, JobKind, Name, Outcome, TaskGroup};
+use model::{
+    Alloc, AllocId, AllocMetric, DeploymentStatus, GroupAsk, Job, JobKind, Name, NodeId, Outcome, TaskGroup,
+};
 use state::State;
+
+use crate::assign::{has_room, pick};
+use crate::lazy_use::LazyUse;
+use crate::reconcile::{GroupOutcome, PendingPlacement, Scope};
+use crate::usage::Claim;
 
 /// Whether `one` asks for less of some resource than `other`.
 pub(super) fn needs_less(one: &TaskGroup, other: &TaskGroup) -> bool {
@@ -21,19 +28,83 @@ pub(super) fn needs_less(one: &TaskGroup, other: &TaskGroup) -> bool {
     amounts(one).into_iter().zip(amounts(other)).any(|(one, other)| one < other)
 }
 
-/// Returns the groups of a service for which `outcome` finds no room at all, while instances of a larger version of theirs run.
+/// Returns the groups of a service for which `outcome` finds no room at all, but would once their running instances are updated.
 pub(super) fn crowded_by_old_version(state: &State, job: &Job, outcome: &Outcome) -> BTreeSet<Name> {
-    let has_larger_instance = |group: &TaskGroup| {
-        let live = state.allocs_of_job(&outcome.plan.job).filter(|alloc| !alloc.is_terminal());
-        let mut old = live.filter(|alloc| *alloc.group == *group.name).filter_map(|alloc| alloc.task_group());
-        old.any(|old| needs_less(group, old))
+    let is_crowded = |name: &Name, metric: &AllocMetric| {
+        let Some(group) = job.group(name) else { return false };
+        let mut by_node = BTreeMap::<NodeId, Vec<&Alloc>>::new();
+        for alloc in larger_instances(state, job, group) {
+            by_node.entry(alloc.node).or_default().push(alloc);
+        }
+        let is_over_quota = !metric.pass.quota_exhausted.is_empty();
+        let is_full = metric.pass.nodes_exhausted > 0;
+        by_node.iter().any(|(node, old)| is_over_quota || (is_full && makes_room(state, *node, old, group)))
     };
     let failed = outcome.eval.failed.iter().filter(|_| job.kind() == JobKind::Service);
     failed
-        .filter(|(_, metric)| metric.pass.nodes_exhausted > 0 || !metric.pass.quota_exhausted.is_empty())
-        .map(|(name, _)| name)
-        .filter(|name| outcome.plan.placements.iter().all(|run| run.group != **name))
-        .filter(|name| job.group(name).is_some_and(has_larger_instance))
-        .cloned()
+        .filter(|(name, _)| outcome.plan.placements.iter().all(|run| run.group != **name))
+        .filter(|(name, metric)| is_crowded(name, metric))
+        .map(|(name, _)| Name::clone(name))
         .collect()
+}
+
+/// Returns the live allocations of a group that ask for more of some resource than its present version.
+fn larger_instances<'a>(state: &'a State, job: &Job, group: &TaskGroup) -> Vec<&'a Alloc> {
+    let key = job.key();
+    let outdated = state.allocs_of_job(&key).filter(|alloc| {
+        !alloc.is_terminal() && alloc.job.version != job.version && *alloc.group == *group.name
+    });
+    outdated
+        .filter(|alloc| alloc.task_group().is_some_and(|old| needs_less(group, old)))
+        .map(AsRef::as_ref)
+        .collect()
+}
+
+/// Whether a node that has no room for another instance has it once the `old` ones there are updated.
+fn makes_room(state: &State, node: NodeId, old: &[&Alloc], group: &TaskGroup) -> bool {
+    let Some(node) = state.node(node).filter(|node| node.is_ready()) else { return false };
+    let mut used = LazyUse::of(state, node.id, false).all(state).clone();
+    if has_room(node, &mut used.clone(), group) {
+        return false;
+    }
+
+    old.iter().for_each(|alloc| used.remove(&Claim::of(alloc)));
+    (0..=old.len()).all(|index| {
+        let fits = has_room(node, &mut used.clone(), group);
+        let Ok(picked) = pick(node, &used, group, AllocId::NONE) else { return false };
+        let (ask, index) = (GroupAsk::of(group), u32::try_from(index).unwrap_or(u32::MAX));
+        used.add(&Claim { id: AllocId::NONE, ask, group: None, assigned: &picked.assigned, index });
+        fits
+    })
+}
+
+/// Has the instances that a shrinking group adds wait until the first that it has replaced is healthy. Until then they would take the
+/// room that a revert needs.
+pub(super) fn defer_added_instances(scope: &Scope<'_>, outcome: &mut GroupOutcome) {
+    let Some(group) = scope.job.group(&outcome.group).filter(|group| group.rolling_update().is_some()) else {
+        return;
+    };
+    let is_added = |place: &PendingPlacement| place.previous.is_none() && !place.canary;
+    let counts = scope.deployment.as_ref().and_then(|deployment| deployment.groups.get(&outcome.group));
+    let is_first_step = counts.is_none_or(|counts| counts.healthy == 0);
+    if scope.batch || !is_first_step || !outcome.place.iter().any(is_added) {
+        return;
+    }
+
+    let has_replaced = || {
+        let mut current =
+            scope.snapshot.allocs_of_job(&scope.eval.job).filter(|alloc| scope.is_current(alloc));
+        current.any(|alloc| {
+            let old = scope.snapshot.alloc(alloc.previous).and_then(|previous| previous.task_group());
+            !alloc.is_terminal()
+                && alloc.group == outcome.group
+                && old.is_some_and(|old| needs_less(group, old))
+        })
+    };
+    let is_running =
+        scope.deployment.as_ref().is_some_and(|deployment| deployment.status == DeploymentStatus::Running);
+    let begins = scope.crowded.contains(&outcome.group) && !outcome.destructive.is_empty();
+    if begins || (is_running && has_replaced()) {
+        outcome.deferred = outcome.place.extract_if(.., |place| is_added(place)).count();
+    }
 }

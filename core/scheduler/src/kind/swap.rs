@@ -37,8 +37,10 @@ impl Writer<'_, '_> {
             let failed = self.swap(outcomes, &rest);
             if failed.is_empty() {
                 let swapped = count_updates(&rest);
-                if swapped > replaced || (swapped == replaced && !was_harmless && evicts_nothing(self)) {
-                    return self.queue_left_out(outcomes, &left_out, &one_by_one);
+                let is_better =
+                    swapped > replaced || (swapped == replaced && !was_harmless && evicts_nothing(self));
+                if is_better && self.queue_left_out(outcomes, &left_out, &one_by_one) {
+                    return;
                 }
                 break;
             }
@@ -50,21 +52,22 @@ impl Writer<'_, '_> {
         self.restore(one_by_one);
     }
 
-    /// Without a deployment, no later step would get to the instances that a swap leaves out.
+    /// Queues the instances that a swap leaves out, unless a later step of a deployment gets to them. Returns false if one would have
+    /// fitted without the swap.
     fn queue_left_out(
         &mut self,
         outcomes: &[GroupOutcome],
         left_out: &BTreeSet<Instance>,
         one_by_one: &Saved<'_>,
-    ) {
-        for (group, _) in left_out.iter().filter(|_| self.deployment.is_none()) {
-            let name = &outcomes[*group].group;
-            let metric = one_by_one.builder.failed.get(name);
-            self.builder.fail(
-                name,
-                metric.map(|metric| Box::new(AllocMetric { coalesced_failures: 0, ..metric.clone() })),
-            );
-        }
+    ) -> bool {
+        !self.deployment.is_none()
+            || left_out.iter().all(|(group, _)| {
+                let name = &outcomes[*group].group;
+                let Some(metric) = one_by_one.builder.failed.get(name) else { return false };
+                self.builder
+                    .fail(name, Some(Box::new(AllocMetric { coalesced_failures: 0, ..metric.clone() })));
+                true
+            })
     }
 
     fn count_replaced(&self, unplaced: &[Unplaced<'_>]) -> usize {

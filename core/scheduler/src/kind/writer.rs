@@ -74,6 +74,7 @@ impl<'a> Writer<'_, 'a> {
             let mut others = unplaced[group].others.clone();
             others.retain(|place| !self.return_until_later_steps(outcomes, outcome, place));
             self.place(outcome, &others);
+            (0..outcome.deferred).for_each(|_| self.builder.fail(&outcome.group, None));
             if let Some(start) = &outcome.gang {
                 self.start_gang(start);
             }

@@ -84,7 +84,7 @@ pub(crate) fn reconcile_group(
     let wanted = PlacementSources { count, serving, existing, reschedule, lost, canarying };
     let place = wanted.placements(scope, &group.name, &mut names);
     let ready = !scope.paused() && !scope.failed() && !canarying;
-    let step = Step::new(scope, group, count, &kinds.untainted, place.len());
+    let step = Step::new(scope, group, count, &kinds.untainted, &place);
     take_placements(scope, &mut outcome, place, ready, canarying);
     let mut bearers = Bearers::new(count, planned(&kinds, &outcome), doubles);
     if ready {

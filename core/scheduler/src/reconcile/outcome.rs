@@ -103,6 +103,8 @@ pub(crate) struct GroupOutcome {
     pub(crate) group: Name,
     pub(crate) stops: Vec<Stop>,
     pub(crate) place: Vec<PendingPlacement>,
+    /// The number of further instances that a later step of the deployment places.
+    pub(crate) deferred: usize,
     /// The placements of a gang, in the outcome of its first group.
     pub(crate) gang: Option<Box<GangStart>>,
     /// Replaced one by one: stopped when their replacement, which gets this number, finds a node.
@@ -133,6 +135,7 @@ impl GroupOutcome {
             group,
             stops: Vec::new(),
             place: Vec::new(),
+            deferred: 0,
             gang: None,
             destructive: Vec::new(),
             in_place: Vec::new(),

@@ -8,7 +8,7 @@ use state::availability::{Availability, HealthBlock};
 
 use super::deployments::last_stable;
 use super::doubles::Bearers;
-use super::outcome::GroupOutcome;
+use super::outcome::{GroupOutcome, PendingPlacement};
 use super::scope::Scope;
 
 /// The updates to the allocations that stay.
@@ -105,10 +105,14 @@ impl<'a> Step<'a> {
         group: &'a TaskGroup,
         count: usize,
         staying: &'a [Arc<Alloc>],
-        missing: usize,
+        missing: &[PendingPlacement],
     ) -> Self {
-        let waiting = if scope.crowded.contains(group.name.as_str()) { missing } else { 0 };
-        Self { group, count: count.saturating_sub(waiting), staying, placed: missing - waiting }
+        // One that waits for its own data gains nothing from room elsewhere.
+        let is_waiting = |place: &&PendingPlacement| {
+            scope.crowded.contains(group.name.as_str()) && !(group.is_stateful() && place.previous.is_some())
+        };
+        let waiting = missing.iter().filter(is_waiting).count();
+        Self { group, count: count.saturating_sub(waiting), staying, placed: missing.len() - waiting }
     }
 
     /// Replaces as many as may be at once, the broken ones first. One that shares its number gives it up; a double waits until
