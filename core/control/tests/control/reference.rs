@@ -17,11 +17,11 @@ const GAP: i64 = 10;
 /// Cases that every run tries. In these, a hold moved behind a job that had started after it began.
 const ONCE_WRONG: [u64; 2] = [4_850, 28_776];
 
-struct Random(u64);
+pub(crate) struct Random(pub(crate) u64);
 
 impl Random {
     /// Returns a number from 1 to `most`.
-    fn up_to(&mut self, most: u64) -> u64 {
+    pub(crate) fn up_to(&mut self, most: u64) -> u64 {
         self.0 = splitmix(self.0.wrapping_add(1));
         1 + self.0 % most
     }
@@ -71,7 +71,7 @@ fn fits(hosts: &[Host], work: &Work, stays: impl Fn(&Work) -> bool) -> bool {
 }
 
 #[expect(clippy::disallowed_methods, reason = "a night tries more cases")]
-fn seeds() -> impl Iterator<Item = u64> {
+pub(crate) fn seeds() -> impl Iterator<Item = u64> {
     let cases =
         std::env::var("NOMADCTL_PROPERTY_CASES").map_or(300, |cases| cases.parse().expect("a number"));
     ONCE_WRONG.into_iter().chain(0..cases)

@@ -7,6 +7,7 @@ use testkit::{eval_id, node_id};
 
 use crate::cluster::Cluster;
 use crate::farm::with_cpu;
+use crate::reference::{Random, seeds};
 use crate::returns::{BOTH, last_deployment, play, start};
 use crate::servers::{add_node, counted, register};
 use crate::twins::Twins;
@@ -145,4 +146,42 @@ fn the_hold_on_a_databases_room_expires_for_good() {
         play(&mut twins, &BOTH, 15);
         assert_eq!(twins.cluster.state.holds().count(), 0);
     }
+}
+
+/// Each version has room if `db` has the first node and `web` the second.
+#[test]
+fn generated_releases_end_and_keep_every_disk() {
+    let mut failed = Vec::new();
+    for seed in seeds() {
+        let mut random = Random(seed);
+        let mut split = |most: u64, instances: u64| {
+            let count = random.up_to(instances);
+            (count.cast_signed(), (100 * random.up_to(most / 100 / count)).cast_signed())
+        };
+        let (old_db, old_web) = (split(1_900, 2), split(1_900, 4));
+        let (new_web, db_mhz) = (split(3_800, 4), split(3_800 / old_db.0.cast_unsigned(), 1).1);
+        let canaries = i64::from(random.up_to(2) == 1);
+        let case = format!(
+            "seed {seed}: {old_db:?} and {old_web:?} to {db_mhz} and {new_web:?}, {canaries} canaries"
+        );
+
+        let (mut twins, _) = start(application(old_db, old_web, canaries));
+        let mut job = application((old_db.0, db_mhz), new_web, canaries);
+        job.task_groups
+            .iter_mut()
+            .for_each(|group| group.tasks[0].env.extend([("V".to_owned(), "2".to_owned())]));
+        submit(&mut twins, job);
+        play(&mut twins, &BOTH, 40);
+        if canaries > 0 {
+            promote(&mut twins);
+        }
+        play(&mut twins, &BOTH, 100);
+
+        let has_moved = twins.live().iter().any(|alloc| &*alloc.group == "db" && alloc.node != node_id(1));
+        let ending = last_deployment(&twins);
+        if has_moved || ending != (1, DeploymentStatus::Successful) {
+            failed.push(format!("{case}: {ending:?}, moved: {has_moved}"));
+        }
+    }
+    assert!(failed.is_empty(), "{}", failed.join("\n"));
 }

@@ -7,7 +7,7 @@ use model::{Alloc, DeploymentId, Eval, Job, Name, Outcome, QueueRole, TaskGroup}
 use state::Snapshot;
 
 use super::hold::{hold_homes, hold_through_delays, next_hold};
-use super::later_steps::avoid_growing_instances;
+use super::later_steps::growth_at_disks;
 use super::quota_hold::next_quota_hold;
 use super::resize::{crowded_by_old_version, defer_added_instances};
 use super::stay::Stay;
@@ -126,6 +126,7 @@ fn plan(
         placer: &mut placer,
         builder: &mut builder,
         failures: BTreeMap::new(),
+        growth: growth_at_disks(&scope, &outcomes),
     };
     writer.write(&outcomes);
     hold_homes(&scope, &builder.plan, placer.awaited_homes(), &mut followups);
@@ -209,7 +210,6 @@ fn reconcile(
 
     follow_lost_after(scope.snapshot, scope.job, scope.now, followups);
     await_own_stops(scope, &mut outcomes);
-    avoid_growing_instances(scope, &mut outcomes);
     for outcome in &mut outcomes {
         follow_new_rules(scope, outcome, followups);
         await_silent_nodes(scope, outcome);

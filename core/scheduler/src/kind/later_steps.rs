@@ -1,37 +1,44 @@
 //! Instances that grow, and fit beside their sticky disks only once later steps of the rollout have shrunk the job's other groups.
 //!
-//! Their room is held against other jobs. The replacements of those groups may need it meanwhile, so they only prefer other nodes.
+//! Their room is held against other jobs. The replacements of those groups may need it meanwhile, so they take it only as a last resort.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use model::{Alloc, AllocMetric, Job, NodeId, needs_replacement};
+use model::{Alloc, AllocMetric, GroupAsk, Job, NodeId, needs_replacement};
 
 use super::resize::needs_less;
 use super::writer::{Writer, request};
 use crate::reconcile::{GroupOutcome, PendingPlacement, Scope};
 
-/// Has the groups without sticky disks avoid the nodes on which an instance with one is yet to grow.
-pub(super) fn avoid_growing_instances(scope: &Scope<'_>, outcomes: &mut [GroupOutcome]) {
-    let job = scope.job;
-    let has_disk = |name: &str| job.group(name).is_some_and(|group| group.has_fixed_disk());
-    if job.task_groups.len() < 2 || !job.task_groups.iter().any(|group| group.has_fixed_disk()) {
-        return;
+/// Returns by how much the instances with sticky disks are yet to grow on each node, if the job has other groups.
+pub(super) fn growth_at_disks(scope: &Scope<'_>, outcomes: &[GroupOutcome]) -> BTreeMap<NodeId, GroupAsk> {
+    let (job, mut growth) = (scope.job, BTreeMap::<NodeId, GroupAsk>::new());
+    let with_disks = job.task_groups.iter().filter(|group| group.has_fixed_disk()).count();
+    if with_disks == 0 || with_disks == job.task_groups.len() {
+        return growth;
     }
 
-    let will_grow = |alloc: &Alloc| {
-        alloc.task_group().zip(job.group(&alloc.group)).is_some_and(|(old, new)| needs_less(old, new))
-    };
     let live = scope.snapshot.allocs_of_job(&scope.eval.job).filter(|alloc| !alloc.is_terminal());
     let replaced = outcomes.iter().flat_map(|outcome| {
         let updated = outcome.destructive.iter().map(|(_, alloc)| alloc);
         updated.chain(outcome.place.iter().flat_map(|place| &place.previous))
     });
-    let growing = live.chain(replaced).filter(|alloc| has_disk(&alloc.group) && will_grow(alloc));
-    let nodes: BTreeSet<NodeId> = growing.map(|alloc| alloc.node).collect();
-    for outcome in outcomes.iter_mut().filter(|outcome| !has_disk(&outcome.group)) {
-        outcome.reserved.extend(&nodes);
+    for alloc in live.chain(replaced.filter(|alloc| alloc.is_terminal())) {
+        let new = job.group(&alloc.group).filter(|group| group.has_fixed_disk());
+        let Some((old, new)) = alloc.task_group().zip(new).filter(|(old, new)| needs_less(old, new)) else {
+            continue;
+        };
+        let (has, needs) = (
+            if alloc.client_terminal() { GroupAsk::default() } else { GroupAsk::of(old) },
+            GroupAsk::of(new),
+        );
+        let sum = growth.entry(alloc.node).or_default();
+        sum.cpu_mhz += needs.cpu_mhz.saturating_sub(has.cpu_mhz);
+        sum.memory_mb += needs.memory_mb.saturating_sub(has.memory_mb);
+        sum.disk_mb += needs.disk_mb.saturating_sub(has.disk_mb);
     }
+    growth
 }
 
 impl Writer<'_, '_> {
@@ -107,13 +114,16 @@ impl Writer<'_, '_> {
         Some((previous, self.placer.wait_for_outdated(&place.job, at, &request)?))
     }
 
-    /// Whether the replacement of an allocation frees something or can go to free room. Otherwise it may need that of the instance.
+    /// Whether the replacement of an allocation frees something, has room or is there as a canary. Otherwise it may need that of the instance.
     fn can_make_way(&mut self, job: &Arc<Job>, old: &Alloc) -> bool {
         let (Some(at), Some(old_group)) = (job.group_position(&old.group), old.task_group()) else {
             return false;
         };
         let group = &job.task_groups[at];
+        let key = old.job_key();
+        let is_canary = |alloc: &Alloc| alloc.is_canary() && !alloc.is_terminal() && alloc.group == old.group;
         needs_less(group, old_group)
+            || self.snapshot.allocs_of_job(&key).any(|alloc| is_canary(alloc))
             || group.networks != old_group.networks
             || self.placer.has_free_room(job, at, old.index)
     }

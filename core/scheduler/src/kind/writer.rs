@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use model::{
-    Alloc, AllocMetric, ClientStatus, DeploymentId, DesiredStatus, InPlaceUpdate, Job, NodeId, Obstacle,
-    PlacementRare, RescheduleTracker, StopReason, TaskGroup,
+    Alloc, AllocMetric, ClientStatus, DeploymentId, DesiredStatus, GroupAsk, InPlaceUpdate, Job, NodeId,
+    Obstacle, PlacementRare, RescheduleTracker, StopReason, TaskGroup,
 };
 use state::{Snapshot, State};
 
@@ -32,6 +32,8 @@ pub(super) struct Writer<'w, 'a> {
     pub(super) builder: &'w mut PlanBuilder<'a>,
     /// The placements that found no node, by job version and position of the group. An older version may fit where its canary does not.
     pub(super) failures: BTreeMap<(u64, usize), usize>,
+    /// The room that instances with sticky disks will need beyond what they have.
+    pub(super) growth: BTreeMap<NodeId, GroupAsk>,
 }
 
 /// The placements of a group that still need a node.
@@ -253,6 +255,10 @@ impl<'a> Writer<'_, 'a> {
         request.penalty.extend(&outcome.reserved);
         let mut result = if self.yields {
             Err(Box::new(self.placer.untried(&place.job, at, Obstacle::Queue)))
+        } else if let Some(placed) =
+            self.placer.place_beside_growth(&self.growth, &place.job, at, &mut request)
+        {
+            Ok(placed)
         } else {
             self.placer.place(&place.job, at, &mut request)
         };

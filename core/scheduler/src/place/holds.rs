@@ -168,7 +168,7 @@ impl Placer<'_> {
     }
 
     /// Has every pass look at a row again, after a change that the plan's log does not have.
-    fn refresh(&mut self, row: usize) {
+    pub(super) fn refresh(&mut self, row: usize) {
         for pass in self.passes.values_mut().map(AsMut::as_mut).chain(&mut self.spare) {
             pass.refresh(&mut self.cluster, row);
         }

@@ -1,8 +1,11 @@
 //! Placement of an instance on the node that has its data, and the wait for room there.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use model::{Alloc, AllocId, AllocMetric, Assigned, DesiredStatus, GroupAsk, HeldRoom, Job, Name, TaskGroup};
+use model::{
+    Alloc, AllocId, AllocMetric, Assigned, DesiredStatus, GroupAsk, HeldRoom, Job, Name, NodeId, TaskGroup,
+};
 
 use super::change::{Change, ChangeKind};
 use super::placer::{Placed, Placer};
@@ -10,6 +13,9 @@ use super::request::Request;
 use super::tally::Verdict;
 use crate::assign::{Picked, has_room, pick};
 use crate::usage::{Claim, NodeUse};
+
+/// The holder of the room that instances will grow into. No allocation and no hold has this id.
+const GROWTH: AllocId = AllocId(u128::MAX - 2);
 
 impl Placer<'_> {
     /// Places an allocation on its preferred node if that has room, and nowhere else.
@@ -75,6 +81,36 @@ impl Placer<'_> {
         }
         self.note_home(row, job, task_group, request.index);
         Some(self.failure_on(job, group, request.index, row))
+    }
+
+    /// Places an allocation that has no home in free room, and leaves `growth` to the instances that have their data on those nodes.
+    pub(crate) fn place_beside_growth(
+        &mut self,
+        growth: &BTreeMap<NodeId, GroupAsk>,
+        job: &Arc<Job>,
+        group: usize,
+        request: &mut Request,
+    ) -> Option<Placed> {
+        if growth.is_empty() || request.preferred.is_some() {
+            return None;
+        }
+
+        let assigned = Assigned::default();
+        let claim = |ask: GroupAsk| Claim { id: GROWTH, ask, group: None, assigned: &assigned, index: 0 };
+        let rows: Vec<_> =
+            growth.iter().filter_map(|(node, ask)| Some((self.cluster.row(*node)?, claim(*ask)))).collect();
+        for (row, claim) in &rows {
+            self.cluster.add(*row, claim);
+            self.refresh(*row);
+        }
+        let preempts = std::mem::replace(&mut self.preempts, false);
+        let placed = self.try_place(job, group, request);
+        self.preempts = preempts;
+        for (row, claim) in &rows {
+            self.cluster.remove(*row, claim);
+            self.refresh(*row);
+        }
+        placed
     }
 
     /// Whether an instance fits on some node as it is.
