@@ -107,13 +107,8 @@ fn plan(
     builder.plan.deployment = created;
     builder.plan.deployment_updates = deployments.updates;
 
-    let places = outcomes.iter().any(GroupOutcome::places);
-    let cluster = if places { Cluster::new(snapshot, &job) } else { Cluster::without_nodes(snapshot, &job) };
-    let mut placer = Placer::new(snapshot, cluster, &job, eval, options.seed);
+    let mut placer = new_placer(snapshot, &job, eval, options, outcomes.iter().any(GroupOutcome::places));
     placer.know_ruled_out(ruled_out);
-    if let Some(plans) = options.in_flight {
-        placer.reserve(plans);
-    }
     if !job.stop {
         placer.respect_holds_and(spared, &job, options.now);
     }
@@ -139,6 +134,22 @@ fn plan(
     let mut outcome = builder.finish(followups, placer.feasibility(), options.annotate);
     outcome.eval.deployment = deployment.or(submitted).unwrap_or(eval.deployment);
     outcome
+}
+
+/// Returns a placer that counts the room of plans in flight as taken. It reads the nodes only if it `places` anything.
+fn new_placer<'a>(
+    snapshot: &'a Snapshot,
+    job: &Arc<Job>,
+    eval: &'a Eval,
+    options: &Options<'_>,
+    places: bool,
+) -> Placer<'a> {
+    let cluster = if places { Cluster::new(snapshot, job) } else { Cluster::without_nodes(snapshot, job) };
+    let mut placer = Placer::new(snapshot, cluster, job, eval, options.seed);
+    if let Some(plans) = options.in_flight {
+        placer.reserve(plans);
+    }
+    placer
 }
 
 /// Returns the job's allocations, and plans what has become of stopped ones: their node is gone, or their work was done after all.
