@@ -36,6 +36,7 @@ mod explain;
 mod feasible;
 mod fits;
 mod gang;
+mod growth;
 mod held_room;
 mod hold_plan;
 mod in_flight;

@@ -1,12 +1,12 @@
 //! Rollouts that change the size of instances on a node of 4,000 MHz that is nearly full.
 
-use control::request::promote_deployment;
+use control::request::{pause_deployment, promote_deployment};
 use model::{DeploymentStatus, EphemeralDisk, Job, Nanos, QueueConfig, SchedulerConfig, TaskGroup};
 use state::Command;
 use testkit::{eval_id, node_id};
 
 use crate::cluster::Cluster;
-use crate::farm::with_cpu;
+use crate::farm::{pinned, with_cpu};
 use crate::reference::{Random, seeds};
 use crate::returns::{BOTH, last_deployment, play, start};
 use crate::servers::{add_node, counted, register};
@@ -39,6 +39,16 @@ fn databases(twins: &Twins) -> Vec<u64> {
     live.retain(|alloc| &*alloc.group == "db");
     assert!(live.iter().all(|alloc| alloc.node == node_id(1)), "one has left its disk");
     live.iter().map(|alloc| alloc.job.version).collect()
+}
+
+fn set_paused(twins: &mut Twins, is_paused: bool) {
+    let state = &twins.cluster.state;
+    let deployment = state.latest_deployment(&twins.key()).expect("a deployment");
+    if is_paused != (deployment.status == DeploymentStatus::Paused) {
+        let command =
+            pause_deployment(state, twins.cluster.now, deployment.id, is_paused, eval_id(state.index));
+        twins.cluster.commit(command.expect("it is active"));
+    }
 }
 
 fn promote(twins: &mut Twins) {
@@ -148,40 +158,63 @@ fn the_hold_on_a_databases_room_expires_for_good() {
     }
 }
 
-/// Each version has room if `db` has the first node and `web` the second.
+/// Plays a generated release, and describes it if it fails or leaves a disk behind. Each version has room if `db` has the first
+/// node and `web` the second. Another job wants all that becomes free on the first.
+fn release(seed: u64) -> Result<(), String> {
+    let mut random = Random(seed);
+    let mut split = |most: u64, instances: u64| {
+        let count = random.up_to(instances);
+        (count.cast_signed(), (100 * random.up_to(most / 100 / count)).cast_signed())
+    };
+    let (old_db, old_web) = (split(1_900, 2), split(1_900, 4));
+    let (new_web, db_mhz) = (split(3_800, 4), split(3_800 / old_db.0.cast_unsigned(), 1).1);
+    let (canaries, pauses) = (i64::from(random.up_to(2) == 1), random.up_to(3) == 1);
+
+    let (mut twins, _) = start(application(old_db, old_web, canaries));
+    let mut job = application((old_db.0, db_mhz), new_web, canaries);
+    job.task_groups
+        .iter_mut()
+        .for_each(|group| group.tasks[0].env.extend([("V".to_owned(), "2".to_owned())]));
+    submit(&mut twins, job);
+    set_paused(&mut twins, pauses);
+    let mut rival = pinned(testkit::batch_job("rival"), 1);
+    rival.task_groups[0].count = 8;
+    register(&mut twins.cluster, with_cpu(rival, 400), 9_000);
+    play(&mut twins, &BOTH, 40);
+    if pauses {
+        set_paused(&mut twins, false);
+        play(&mut twins, &BOTH, 40);
+    }
+    if canaries > 0 {
+        promote(&mut twins);
+    }
+    play(&mut twins, &BOTH, 100);
+
+    let has_moved = twins.live().iter().any(|alloc| &*alloc.group == "db" && alloc.node != node_id(1));
+    match last_deployment(&twins) {
+        (1, DeploymentStatus::Successful) if !has_moved => Ok(()),
+        ending => Err(format!(
+            "seed {seed}: {old_db:?} and {old_web:?} to {db_mhz} and {new_web:?}, {canaries} canaries: {ending:?}, moved: {has_moved}"
+        )),
+    }
+}
+
 #[test]
 fn generated_releases_end_and_keep_every_disk() {
-    let mut failed = Vec::new();
-    for seed in seeds() {
-        let mut random = Random(seed);
-        let mut split = |most: u64, instances: u64| {
-            let count = random.up_to(instances);
-            (count.cast_signed(), (100 * random.up_to(most / 100 / count)).cast_signed())
-        };
-        let (old_db, old_web) = (split(1_900, 2), split(1_900, 4));
-        let (new_web, db_mhz) = (split(3_800, 4), split(3_800 / old_db.0.cast_unsigned(), 1).1);
-        let canaries = i64::from(random.up_to(2) == 1);
-        let case = format!(
-            "seed {seed}: {old_db:?} and {old_web:?} to {db_mhz} and {new_web:?}, {canaries} canaries"
-        );
-
-        let (mut twins, _) = start(application(old_db, old_web, canaries));
-        let mut job = application((old_db.0, db_mhz), new_web, canaries);
-        job.task_groups
-            .iter_mut()
-            .for_each(|group| group.tasks[0].env.extend([("V".to_owned(), "2".to_owned())]));
-        submit(&mut twins, job);
-        play(&mut twins, &BOTH, 40);
-        if canaries > 0 {
-            promote(&mut twins);
-        }
-        play(&mut twins, &BOTH, 100);
-
-        let has_moved = twins.live().iter().any(|alloc| &*alloc.group == "db" && alloc.node != node_id(1));
-        let ending = last_deployment(&twins);
-        if has_moved || ending != (1, DeploymentStatus::Successful) {
-            failed.push(format!("{case}: {ending:?}, moved: {has_moved}"));
-        }
-    }
+    let failed: Vec<_> = seeds().filter_map(|seed| release(seed).err()).collect();
     assert!(failed.is_empty(), "{}", failed.join("\n"));
+}
+
+#[test]
+fn instances_beside_a_growing_database_are_replaced_when_the_others_have_made_room() {
+    for web in [(5, 350), (10, 350)] {
+        let (mut twins, _) = start(application((1, 1_500), (2, 1_200), 0));
+        submit(&mut twins, application((1, 1_500), (5, 1_200), 0));
+        play(&mut twins, &BOTH, 60);
+
+        submit(&mut twins, application((1, 3_700), web, 0));
+        play(&mut twins, &BOTH, 200);
+        let ending = (databases(&twins), last_deployment(&twins));
+        assert_eq!(ending, (vec![2], (2, DeploymentStatus::Successful)), "{}", twins.cluster.show("app"));
+    }
 }

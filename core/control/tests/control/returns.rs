@@ -51,7 +51,9 @@ pub(crate) fn play(twins: &mut Twins, nodes: &[u64], seconds: i64) {
             let has_news = alloc.desired.is_terminal() || alloc.client == ClientStatus::Unknown || !is_judged;
             heard.contains(&alloc.node) && !alloc.client_terminal() && has_news
         };
-        let due = twins.cluster.state.allocs().find(|alloc| is_due(alloc)).cloned();
+        // A replacement starts only when its predecessor has ended.
+        let due = twins.cluster.state.allocs().filter(|alloc| is_due(alloc));
+        let due = due.min_by_key(|alloc| !alloc.desired.is_terminal()).cloned();
         match due {
             Some(alloc) if alloc.desired.is_terminal() => twins.end(&alloc, false),
             Some(alloc) if alloc.job.task_groups[0].tasks[0].env.contains_key(BROKEN) => {

@@ -7,7 +7,7 @@ use model::{Alloc, DeploymentId, Eval, Job, Name, Outcome, QueueRole, TaskGroup}
 use state::Snapshot;
 
 use super::hold::{hold_homes, hold_through_delays, next_hold};
-use super::later_steps::growth_at_disks;
+use super::later_steps::Growth;
 use super::quota_hold::next_quota_hold;
 use super::resize::{crowded_by_old_version, defer_added_instances};
 use super::stay::Stay;
@@ -107,7 +107,9 @@ fn plan(
     builder.plan.deployment = created;
     builder.plan.deployment_updates = deployments.updates;
 
-    let mut placer = new_placer(snapshot, &job, eval, options, outcomes.iter().any(GroupOutcome::places));
+    let growth = Growth::of(&scope, &outcomes);
+    let needs_nodes = !growth.is_empty() || outcomes.iter().any(GroupOutcome::places);
+    let mut placer = new_placer(snapshot, &job, eval, options, needs_nodes);
     placer.know_ruled_out(ruled_out);
     if !job.stop {
         placer.respect_holds_and(spared, &job, options.now);
@@ -121,7 +123,7 @@ fn plan(
         placer: &mut placer,
         builder: &mut builder,
         failures: BTreeMap::new(),
-        growth: growth_at_disks(&scope, &outcomes),
+        growth,
     };
     writer.write(&outcomes);
     hold_homes(&scope, &builder.plan, placer.awaited_homes(), &mut followups);
@@ -136,15 +138,16 @@ fn plan(
     outcome
 }
 
-/// Returns a placer that counts the room of plans in flight as taken. It reads the nodes only if it `places` anything.
+/// Returns a placer that counts the room of plans in flight as taken.
 fn new_placer<'a>(
     snapshot: &'a Snapshot,
     job: &Arc<Job>,
     eval: &'a Eval,
     options: &Options<'_>,
-    places: bool,
+    needs_nodes: bool,
 ) -> Placer<'a> {
-    let cluster = if places { Cluster::new(snapshot, job) } else { Cluster::without_nodes(snapshot, job) };
+    let cluster =
+        if needs_nodes { Cluster::new(snapshot, job) } else { Cluster::without_nodes(snapshot, job) };
     let mut placer = Placer::new(snapshot, cluster, job, eval, options.seed);
     if let Some(plans) = options.in_flight {
         placer.reserve(plans);

@@ -2,46 +2,76 @@
 //!
 //! Their room is held against other jobs. The replacements of those groups may need it meanwhile, so they take it only as a last resort.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::{Alloc, AllocMetric, GroupAsk, Job, NodeId, needs_replacement};
+use model::{Alloc, AllocMetric, GroupAsk, Job, NodeId, TaskGroup, needs_replacement};
 
-use super::resize::needs_less;
 use super::writer::{Writer, request};
+use crate::growth::{growing, has_mixed_groups, needs_less, will_grow};
 use crate::reconcile::{GroupOutcome, PendingPlacement, Scope};
 
-/// Returns by how much the instances with sticky disks are yet to grow on each node, if the job has other groups.
-pub(super) fn growth_at_disks(scope: &Scope<'_>, outcomes: &[GroupOutcome]) -> BTreeMap<NodeId, GroupAsk> {
-    let (job, mut growth) = (scope.job, BTreeMap::<NodeId, GroupAsk>::new());
-    let with_disks = job.task_groups.iter().filter(|group| group.has_fixed_disk()).count();
-    if with_disks == 0 || with_disks == job.task_groups.len() {
-        return growth;
+/// The instances that are yet to grow.
+#[derive(Default)]
+pub(super) struct Growth {
+    /// The last allocation of each, also if it has ended.
+    allocs: Vec<Arc<Alloc>>,
+    /// The room that they will need beyond what they have.
+    pub(super) by_node: BTreeMap<NodeId, GroupAsk>,
+}
+
+impl Growth {
+    /// Finds none after a deployment has failed, nor in groups that wait for a dependency.
+    pub(super) fn of(scope: &Scope<'_>, outcomes: &[GroupOutcome]) -> Self {
+        let job = scope.job;
+        if !has_mixed_groups(job) || scope.failed() {
+            return Self::default();
+        }
+
+        let replaced = outcomes.iter().flat_map(|outcome| {
+            let updated = outcome.destructive.iter().map(|(_, alloc)| alloc);
+            updated.chain(outcome.place.iter().flat_map(|place| &place.previous))
+        });
+        let mut allocs = growing(scope.snapshot, job);
+        allocs.extend(replaced.filter(|alloc| alloc.is_terminal() && will_grow(job, alloc)).cloned());
+        let held = scope.snapshot.held_groups(&scope.eval.job);
+        allocs.retain(|alloc| held.is_none_or(|held| !held.contains(&alloc.group)));
+
+        let mut by_node = BTreeMap::<NodeId, GroupAsk>::new();
+        for alloc in &allocs {
+            let ask = |group: Option<&TaskGroup>| group.map(GroupAsk::of).unwrap_or_default();
+            let (has, needs) =
+                (ask(alloc.task_group().filter(|_| !alloc.client_terminal())), ask(job.group(&alloc.group)));
+            let sum = by_node.entry(alloc.node).or_default();
+            sum.cpu_mhz += needs.cpu_mhz.saturating_sub(has.cpu_mhz);
+            sum.memory_mb += needs.memory_mb.saturating_sub(has.memory_mb);
+            sum.disk_mb += needs.disk_mb.saturating_sub(has.disk_mb);
+        }
+        Self { allocs, by_node }
     }
 
-    let live = scope.snapshot.allocs_of_job(&scope.eval.job).filter(|alloc| !alloc.is_terminal());
-    let replaced = outcomes.iter().flat_map(|outcome| {
-        let updated = outcome.destructive.iter().map(|(_, alloc)| alloc);
-        updated.chain(outcome.place.iter().flat_map(|place| &place.previous))
-    });
-    for alloc in live.chain(replaced.filter(|alloc| alloc.is_terminal())) {
-        let new = job.group(&alloc.group).filter(|group| group.has_fixed_disk());
-        let Some((old, new)) = alloc.task_group().zip(new).filter(|(old, new)| needs_less(old, new)) else {
-            continue;
-        };
-        let (has, needs) = (
-            if alloc.client_terminal() { GroupAsk::default() } else { GroupAsk::of(old) },
-            GroupAsk::of(new),
-        );
-        let sum = growth.entry(alloc.node).or_default();
-        sum.cpu_mhz += needs.cpu_mhz.saturating_sub(has.cpu_mhz);
-        sum.memory_mb += needs.memory_mb.saturating_sub(has.memory_mb);
-        sum.disk_mb += needs.disk_mb.saturating_sub(has.disk_mb);
+    pub(super) const fn is_empty(&self) -> bool {
+        self.allocs.is_empty()
     }
-    growth
 }
 
 impl Writer<'_, '_> {
+    /// Notes for a hold the room of the instances that the plan leaves to grow later.
+    pub(super) fn hold_growth(&mut self) {
+        if self.growth.is_empty() {
+            return;
+        }
+
+        let runs = self.builder.plan.placements.iter().filter(|run| run.job_version == self.job.version);
+        let placed: BTreeSet<_> = runs
+            .flat_map(|run| run.placements.iter().map(|placement| (&run.group, placement.index)))
+            .collect();
+        for alloc in self.growth.allocs.iter().filter(|alloc| !placed.contains(&(&alloc.group, alloc.index)))
+        {
+            self.placer.note_growth(self.job, alloc);
+        }
+    }
+
     /// Queues the update of such an instance, and returns whether it is one.
     pub(super) fn wait_for_later_steps(
         &mut self,

@@ -8,25 +8,10 @@ use model::{
 use state::State;
 
 use crate::assign::{has_room, pick};
+use crate::growth::needs_less;
 use crate::lazy_use::LazyUse;
 use crate::reconcile::{GroupOutcome, PendingPlacement, Scope};
 use crate::usage::Claim;
-
-/// Whether `one` asks for less of some resource than `other`.
-pub(super) fn needs_less(one: &TaskGroup, other: &TaskGroup) -> bool {
-    let amounts = |group: &TaskGroup| {
-        let ask = GroupAsk::of(group);
-        [
-            ask.cpu_mhz,
-            ask.cores.into(),
-            ask.memory_mb,
-            ask.disk_mb,
-            ask.mbits,
-            group.total_devices().millionths(),
-        ]
-    };
-    amounts(one).into_iter().zip(amounts(other)).any(|(one, other)| one < other)
-}
 
 /// Returns the groups of a service for which `outcome` finds no room at all, but would once their running instances are updated.
 pub(super) fn crowded_by_old_version(state: &State, job: &Job, outcome: &Outcome) -> BTreeSet<Name> {

@@ -4,12 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use model::{
-    Alloc, AllocMetric, ClientStatus, DeploymentId, DesiredStatus, GroupAsk, InPlaceUpdate, Job, NodeId,
-    Obstacle, PlacementRare, RescheduleTracker, StopReason, TaskGroup,
+    Alloc, AllocMetric, ClientStatus, DeploymentId, DesiredStatus, InPlaceUpdate, Job, NodeId, Obstacle,
+    PlacementRare, RescheduleTracker, StopReason, TaskGroup,
 };
 use state::{Snapshot, State};
 
 use super::give_way::{gang_gives_way, group_gives_way};
+use super::later_steps::Growth;
 use crate::gang::{GangRequest, Member};
 use crate::place::{Placed, Placer, Request};
 use crate::plan_builder::{Extras, PlanBuilder};
@@ -32,8 +33,7 @@ pub(super) struct Writer<'w, 'a> {
     pub(super) builder: &'w mut PlanBuilder<'a>,
     /// The placements that found no node, by job version and position of the group. An older version may fit where its canary does not.
     pub(super) failures: BTreeMap<(u64, usize), usize>,
-    /// The room that instances with sticky disks will need beyond what they have.
-    pub(super) growth: BTreeMap<NodeId, GroupAsk>,
+    pub(super) growth: Growth,
 }
 
 /// The placements of a group that still need a node.
@@ -83,6 +83,7 @@ impl<'a> Writer<'_, 'a> {
             self.placer.close(self.job, group);
         }
         self.stop_again(stopping);
+        self.hold_growth();
     }
 
     /// Stops and updates come first: they make room.
@@ -256,7 +257,7 @@ impl<'a> Writer<'_, 'a> {
         let mut result = if self.yields {
             Err(Box::new(self.placer.untried(&place.job, at, Obstacle::Queue)))
         } else if let Some(placed) =
-            self.placer.place_beside_growth(&self.growth, &place.job, at, &mut request)
+            self.placer.place_beside_growth(&self.growth.by_node, &place.job, at, &mut request)
         {
             Ok(placed)
         } else {

@@ -59,8 +59,7 @@ impl Placer<'_> {
         is_full.then_some(row)
     }
 
-    /// Returns the failure of an instance whose node is full, but has room for it without the earlier versions of its job, and notes
-    /// that room for a hold.
+    /// Returns the failure of an instance whose node is full, but has room for it without the earlier versions of its job.
     pub(crate) fn wait_for_outdated(
         &mut self,
         job: &Arc<Job>,
@@ -79,8 +78,19 @@ impl Placer<'_> {
         {
             return None;
         }
-        self.note_home(row, job, task_group, request.index);
         Some(self.failure_on(job, group, request.index, row))
+    }
+
+    /// Notes for a hold the room that the successor of `alloc` needs on its node, if that has it without the job's earlier versions.
+    pub(crate) fn note_growth(&mut self, job: &Job, alloc: &Alloc) {
+        let Some((group, row)) = job.group(&alloc.group).zip(self.cluster.row(alloc.node)) else { return };
+        let is_noted =
+            self.awaited_homes.get(&alloc.node).is_some_and(|room| room.awaited.contains(&alloc.id));
+        if !is_noted
+            && has_room(self.cluster.node(row), &mut self.lasting_use(row, job, group, alloc.index), group)
+        {
+            self.note_home(row, job, group, alloc.index);
+        }
     }
 
     /// Places an allocation that has no home in free room, and leaves `growth` to the instances that have their data on those nodes.

@@ -10,6 +10,7 @@ use super::deployments::last_stable;
 use super::doubles::Bearers;
 use super::outcome::{GroupOutcome, PendingPlacement};
 use super::scope::Scope;
+use crate::growth::growing;
 
 /// The updates to the allocations that stay.
 #[derive(Debug, Clone, Default)]
@@ -140,7 +141,13 @@ impl<'a> Step<'a> {
         let doubles = updates.doubles.iter().map(|alloc| (alloc, None));
         let mut outdated: Vec<_> =
             doubles.chain(updates.destructive.iter().map(|alloc| (alloc, Some(alloc.index)))).collect();
-        outdated.sort_by_cached_key(|(alloc, _)| availability.condition(alloc.id));
+        // Those beside an instance that grows go last, when the others have made room for them elsewhere.
+        let needed =
+            if self.group.has_fixed_disk() { Vec::new() } else { growing(scope.snapshot, scope.job) };
+        let needed: BTreeSet<_> = needed.iter().map(|alloc| alloc.node).collect();
+        outdated.sort_by_cached_key(|(alloc, _)| {
+            (availability.condition(alloc.id), needed.contains(&alloc.node))
+        });
 
         let mut is_held = false;
         for (alloc, own_index) in outdated {

@@ -89,7 +89,10 @@ impl State {
             other.is_poll() && other.hold.is_some() && other.create_index > poll.create_index
         };
         let mut there = hold.nodes.iter().flat_map(|room| self.allocs_on_node(room.node));
-        open().any(|eval| eval.wait_until.is_never())
+        // An instance that has yet to get its turn in a deployment is in no queue.
+        let is_deploying =
+            || self.latest_deployment(&poll.job).is_some_and(|latest| latest.status.is_active());
+        (open().any(|eval| eval.wait_until.is_never()) || is_deploying())
             && !open().any(is_later)
             && !there.any(|alloc| alloc.create_index > poll.create_index && alloc.job_key() == poll.job)
     }
