@@ -20,6 +20,8 @@ use crate::server::Action;
 /// The objects that a batch of changes touches, each once.
 #[derive(Debug, Default)]
 struct Touched {
+    /// The nodes on which room is held, once that was asked.
+    held_nodes: Option<BTreeSet<NodeId>>,
     evals: BTreeSet<EvalId>,
     nodes: BTreeSet<NodeId>,
     deployments: BTreeSet<DeploymentId>,
@@ -240,7 +242,9 @@ impl Leader {
         }
         touched.opened.narrowed |= alloc.create_index == alloc.modify_index && !alloc.job.kind().is_batch();
         // Work that passes a hold may delay its job, or keep it out for good.
-        if !by_client && self.snapshot.holds().any(|held| held.hold.on(alloc.node).is_some()) {
+        let find_held =
+            || self.snapshot.holds().flat_map(|held| &held.hold.nodes).map(|room| room.node).collect();
+        if !by_client && touched.held_nodes.get_or_insert_with(find_held).contains(&alloc.node) {
             touched.opened.nodes.insert(alloc.node);
         }
 
