@@ -1,9 +1,10 @@
 //! New versions that change the size of a group's instances.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use model::{
-    Alloc, AllocId, AllocMetric, DeploymentStatus, GroupAsk, Job, JobKind, Name, NodeId, Outcome, TaskGroup,
+    Alloc, AllocId, AllocMetric, Deployment, GroupAsk, Job, JobKind, Name, NodeId, Outcome, TaskGroup,
 };
 use state::State;
 
@@ -76,20 +77,19 @@ pub(super) fn defer_added_instances(scope: &Scope<'_>, outcome: &mut GroupOutcom
         return;
     }
 
-    let has_replaced = || {
-        let mut current =
-            scope.snapshot.allocs_of_job(&scope.eval.job).filter(|alloc| scope.is_current(alloc));
-        current.any(|alloc| {
+    let has_replaced = |deployment: &Arc<Deployment>| {
+        let mut own =
+            scope.snapshot.allocs_of_job(&scope.eval.job).filter(|alloc| alloc.deployment == deployment.id);
+        own.any(|alloc| {
             let old = scope.snapshot.alloc(alloc.previous).and_then(|previous| previous.task_group());
             !alloc.is_terminal()
                 && alloc.group == outcome.group
                 && old.is_some_and(|old| needs_less(group, old))
         })
     };
-    let is_running =
-        scope.deployment.as_ref().is_some_and(|deployment| deployment.status == DeploymentStatus::Running);
+    let active = scope.deployment.as_ref().filter(|deployment| deployment.status.is_active());
     let begins = scope.crowded.contains(&outcome.group) && !outcome.destructive.is_empty();
-    if begins || (is_running && has_replaced()) {
+    if begins || active.is_some_and(has_replaced) {
         outcome.deferred = outcome.place.extract_if(.., |place| is_added(place)).count();
     }
 }
