@@ -27,10 +27,10 @@ pub(crate) fn has_mixed_groups(job: &Job) -> bool {
     job.kind() == JobKind::Service && !job.stop && (1..job.task_groups.len()).contains(&with_disks)
 }
 
-/// Whether the version `job` needs more at an allocation's disk than the allocation has.
+/// Whether the version `job` needs more at an allocation's disk than the allocation has, or other ports.
 pub(crate) fn will_grow(job: &Job, alloc: &Alloc) -> bool {
     let new = job.group(&alloc.group).filter(|group| group.has_fixed_disk());
-    alloc.task_group().zip(new).is_some_and(|(old, new)| needs_less(old, new))
+    alloc.task_group().zip(new).is_some_and(|(old, new)| needs_less(old, new) || old.networks != new.networks)
 }
 
 /// Returns the live allocations of such instances.

@@ -137,8 +137,11 @@ fn no_instance_is_added_in_the_room_of_an_old_one_before_the_first_new_one_is_he
 
     let old = twins.cluster.state.allocs().find(|alloc| alloc.desired.is_terminal()).cloned().unwrap();
     twins.end(&old, false);
-    twins.submit();
-    assert_eq!(twins.live().len(), 2);
+    for is_paused in [false, true] {
+        set_paused(&mut twins, is_paused);
+        twins.submit();
+        assert_eq!(twins.live().len(), 2);
+    }
 }
 
 #[test]
@@ -217,4 +220,11 @@ fn instances_beside_a_growing_database_are_replaced_when_the_others_have_made_ro
         let ending = (databases(&twins), last_deployment(&twins));
         assert_eq!(ending, (vec![2], (2, DeploymentStatus::Successful)), "{}", twins.cluster.show("app"));
     }
+}
+
+#[test]
+fn nothing_is_held_on_a_node_that_the_new_version_excludes() {
+    let (mut twins, _) = start(application((2, 500), (1, 500), 1));
+    submit(&mut twins, pinned(application((2, 1_500), (1, 400), 1), 2));
+    assert_eq!((twins.live().len(), twins.cluster.state.holds().count()), (4, 0));
 }

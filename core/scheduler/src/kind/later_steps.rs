@@ -5,19 +5,24 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::{Alloc, AllocMetric, GroupAsk, Job, NodeId, TaskGroup, needs_replacement};
+use model::{Alloc, AllocMetric, GroupAsk, Job, NodeId, Plan, needs_replacement};
 
 use super::writer::{Writer, request};
 use crate::growth::{growing, has_mixed_groups, needs_less, will_grow};
 use crate::reconcile::{GroupOutcome, PendingPlacement, Scope};
 
-/// The instances that are yet to grow.
+/// The instances whose room is kept at a time. Each costs every placement of the job a look at its node.
+const MAX_INSTANCES: usize = 32;
+
+/// The instances that are next to grow.
 #[derive(Default)]
 pub(super) struct Growth {
     /// The last allocation of each, also if it has ended.
     allocs: Vec<Arc<Alloc>>,
-    /// The room that they will need beyond what they have.
+    /// The CPU, memory and disk that they will need beyond what they have.
     pub(super) by_node: BTreeMap<NodeId, GroupAsk>,
+    /// The nodes on which they may need further ports, cores or devices. Which ones is not known yet.
+    pub(super) avoided: BTreeSet<NodeId>,
 }
 
 impl Growth {
@@ -37,17 +42,39 @@ impl Growth {
         let held = scope.snapshot.held_groups(&scope.eval.job);
         allocs.retain(|alloc| held.is_none_or(|held| !held.contains(&alloc.group)));
 
-        let mut by_node = BTreeMap::<NodeId, GroupAsk>::new();
-        for alloc in &allocs {
-            let ask = |group: Option<&TaskGroup>| group.map(GroupAsk::of).unwrap_or_default();
-            let (has, needs) =
-                (ask(alloc.task_group().filter(|_| !alloc.client_terminal())), ask(job.group(&alloc.group)));
-            let sum = by_node.entry(alloc.node).or_default();
+        allocs.sort_by_key(|alloc| alloc.index);
+        Self { allocs, ..Self::default() }
+    }
+
+    /// Forgets the instances that a plan has placed with the version `job`, and adds up what the next ones need.
+    pub(super) fn follow(&mut self, job: &Job, plan: &Plan) {
+        if self.is_empty() {
+            return;
+        }
+        let runs = plan.placements.iter().filter(|run| run.job_version == job.version);
+        let placed: BTreeSet<_> = runs
+            .flat_map(|run| run.placements.iter().map(|placement| (&run.group, placement.index)))
+            .collect();
+        self.allocs.retain(|alloc| !placed.contains(&(&alloc.group, alloc.index)));
+
+        (self.by_node, self.avoided) = Default::default();
+        for alloc in self.allocs.iter().take(MAX_INSTANCES) {
+            let Some((old, new)) = alloc.task_group().zip(job.group(&alloc.group)) else { continue };
+            let (has, needs) = (
+                if alloc.client_terminal() { GroupAsk::default() } else { GroupAsk::of(old) },
+                GroupAsk::of(new),
+            );
+            let sum = self.by_node.entry(alloc.node).or_default();
             sum.cpu_mhz += needs.cpu_mhz.saturating_sub(has.cpu_mhz);
             sum.memory_mb += needs.memory_mb.saturating_sub(has.memory_mb);
             sum.disk_mb += needs.disk_mb.saturating_sub(has.disk_mb);
+            if needs.cores > has.cores
+                || new.total_devices() > old.total_devices()
+                || new.networks != old.networks
+            {
+                self.avoided.insert(alloc.node);
+            }
         }
-        Self { allocs, by_node }
     }
 
     pub(super) const fn is_empty(&self) -> bool {
@@ -58,16 +85,8 @@ impl Growth {
 impl Writer<'_, '_> {
     /// Notes for a hold the room of the instances that the plan leaves to grow later.
     pub(super) fn hold_growth(&mut self) {
-        if self.growth.is_empty() {
-            return;
-        }
-
-        let runs = self.builder.plan.placements.iter().filter(|run| run.job_version == self.job.version);
-        let placed: BTreeSet<_> = runs
-            .flat_map(|run| run.placements.iter().map(|placement| (&run.group, placement.index)))
-            .collect();
-        for alloc in self.growth.allocs.iter().filter(|alloc| !placed.contains(&(&alloc.group, alloc.index)))
-        {
+        self.growth.follow(self.job, &self.builder.plan);
+        for alloc in self.growth.allocs.iter().take(MAX_INSTANCES) {
             self.placer.note_growth(self.job, alloc);
         }
     }
@@ -151,7 +170,12 @@ impl Writer<'_, '_> {
         };
         let group = &job.task_groups[at];
         let key = old.job_key();
-        let is_canary = |alloc: &Alloc| alloc.is_canary() && !alloc.is_terminal() && alloc.group == old.group;
+        let is_canary = |alloc: &Alloc| {
+            alloc.is_canary()
+                && alloc.job.version == job.version
+                && !alloc.is_terminal()
+                && alloc.group == old.group
+        };
         needs_less(group, old_group)
             || self.snapshot.allocs_of_job(&key).any(|alloc| is_canary(alloc))
             || group.networks != old_group.networks

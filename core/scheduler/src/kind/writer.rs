@@ -68,6 +68,7 @@ impl<'a> Writer<'_, 'a> {
             outcomes.iter().flat_map(|outcome| self.stopping_predecessors(outcome)).collect();
         stopping.iter().for_each(|alloc| self.placer.stop(alloc));
         let unplaced: Vec<_> = outcomes.iter().map(|outcome| self.return_home(outcome)).collect();
+        self.growth.follow(self.job, &self.builder.plan);
         let unplaced = self.replace_around_disks(outcomes, &unplaced).unwrap_or_else(|| {
             self.replace_or_swap(outcomes, &unplaced);
             unplaced
@@ -253,7 +254,7 @@ impl<'a> Writer<'_, 'a> {
             return false;
         };
         let mut request = request(self.snapshot, &place.job, at, place);
-        request.penalty.extend(&outcome.reserved);
+        request.penalty.extend(outcome.reserved.union(&self.growth.avoided));
         let mut result = if self.yields {
             Err(Box::new(self.placer.untried(&place.job, at, Obstacle::Queue)))
         } else if let Some(placed) =

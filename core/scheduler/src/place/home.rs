@@ -82,11 +82,19 @@ impl Placer<'_> {
     }
 
     /// Notes for a hold the room that the successor of `alloc` needs on its node, if that has it without the job's earlier versions.
-    pub(crate) fn note_growth(&mut self, job: &Job, alloc: &Alloc) {
-        let Some((group, row)) = job.group(&alloc.group).zip(self.cluster.row(alloc.node)) else { return };
+    pub(crate) fn note_growth(&mut self, job: &Arc<Job>, alloc: &Alloc) {
+        let Some((at, row)) = job.group_position(&alloc.group).zip(self.cluster.row(alloc.node)) else {
+            return;
+        };
+        let (pass, cluster) = self.pass(job, at, alloc.index);
+        let is_suitable =
+            !matches!(pass.verdict(row), Verdict::Filtered(_)) || pass.awaits_volume(cluster, row);
         let is_noted =
             self.awaited_homes.get(&alloc.node).is_some_and(|room| room.awaited.contains(&alloc.id));
-        if !is_noted
+
+        let group = &job.task_groups[at];
+        if is_suitable
+            && !is_noted
             && has_room(self.cluster.node(row), &mut self.lasting_use(row, job, group, alloc.index), group)
         {
             self.note_home(row, job, group, alloc.index);
