@@ -10,7 +10,7 @@ use super::deployments::last_stable;
 use super::doubles::Bearers;
 use super::outcome::{GroupOutcome, PendingPlacement};
 use super::scope::Scope;
-use crate::growth::growing;
+use crate::growth::GrowingNeighbours;
 
 /// The updates to the allocations that stay.
 #[derive(Debug, Clone, Default)]
@@ -141,13 +141,9 @@ impl<'a> Step<'a> {
         let doubles = updates.doubles.iter().map(|alloc| (alloc, None));
         let mut outdated: Vec<_> =
             doubles.chain(updates.destructive.iter().map(|alloc| (alloc, Some(alloc.index)))).collect();
-        // Those beside an instance that grows go last, when the others have made room for them elsewhere.
-        let needed =
-            if self.group.has_fixed_disk() { Vec::new() } else { growing(scope.snapshot, scope.job) };
-        let needed: BTreeSet<_> = needed.iter().map(|alloc| alloc.node).collect();
-        outdated.sort_by_cached_key(|(alloc, _)| {
-            (availability.condition(alloc.id), needed.contains(&alloc.node))
-        });
+        let neighbours = GrowingNeighbours::of(scope.snapshot, scope.job, self.group);
+        outdated
+            .sort_by_cached_key(|(alloc, _)| (availability.condition(alloc.id), neighbours.turn_of(alloc)));
 
         let mut is_held = false;
         for (alloc, own_index) in outdated {

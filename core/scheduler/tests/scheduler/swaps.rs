@@ -95,3 +95,24 @@ fn a_group_that_a_swap_leaves_out_is_queued() {
     ));
     assert!(decided.matches("place ").count() == 2 && decided.contains("failed c 1"), "{decided}");
 }
+
+#[test]
+fn a_sticky_instance_swaps_with_its_neighbour_whatever_their_indexes() {
+    let job = |ports: [u16; 2]| {
+        let mut job = groups(ports.map(|port| (port, 200)), &json!({}), "1");
+        for group in job["TaskGroups"].as_array_mut().unwrap() {
+            (group["Count"], group["Update"]) = (json!(2), json!({ "MaxParallel": 1 }));
+        }
+        job["TaskGroups"][0]["EphemeralDisk"] = json!({ "Sticky": true });
+        job
+    };
+    let decided = decisions(&format!(
+        "node m\nnode n\njob app service {}
+         alloc app 0 m running group=a id=a0 port=8000\nalloc app 1 n running group=a id=a1 port=8000
+         alloc app 1 m running group=b id=b1 port=8001\nalloc app 0 n running group=b id=b0 port=8001
+         version app {}\neval app job-register",
+        job([8000, 8001]),
+        job([8001, 8000]),
+    ));
+    assert!(decided.contains("place a[0] on m") && decided.contains("place b[1] on m"), "{decided}");
+}
