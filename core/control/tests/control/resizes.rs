@@ -1,7 +1,9 @@
 //! Rollouts that change the size of instances on a node of 4,000 MHz that is nearly full.
 
 use control::request::{pause_deployment, promote_deployment};
-use model::{DeploymentStatus, EphemeralDisk, Job, Nanos, QueueConfig, SchedulerConfig, TaskGroup};
+use model::{
+    Constraint, DeploymentStatus, EphemeralDisk, Job, Nanos, QueueConfig, SchedulerConfig, TaskGroup,
+};
 use state::Command;
 use testkit::{eval_id, node_id};
 
@@ -227,4 +229,39 @@ fn nothing_is_held_on_a_node_that_the_new_version_excludes() {
     let (mut twins, _) = start(application((2, 500), (1, 500), 1));
     submit(&mut twins, pinned(application((2, 1_500), (1, 400), 1), 2));
     assert_eq!((twins.live().len(), twins.cluster.state.holds().count()), (4, 0));
+}
+
+#[test]
+fn the_instance_itself_does_not_exclude_its_node() {
+    let apart = |mut job: Job| {
+        let rule = Constraint {
+            operand: "distinct_hosts".into(),
+            rtarget: "true".to_owned(),
+            ..Constraint::default()
+        };
+        job.task_groups[0].constraints.push(rule);
+        job
+    };
+    let (mut twins, _) = start(apart(application((1, 1_500), (1, 1_500), 1)));
+    submit(&mut twins, apart(application((1, 3_400), (1, 500), 1)));
+    assert_eq!(twins.cluster.state.holds().count(), 1);
+}
+
+#[test]
+fn other_jobs_use_as_much_free_room_as_the_shrinking_group_will_return() {
+    for canaries in [0, 1] {
+        let (mut twins, _) = start(application((1, 1_200), (2, 1_000), canaries));
+        submit(&mut twins, application((1, 2_400), (2, 400), canaries));
+        set_paused(&mut twins, true);
+        play(&mut twins, &BOTH, 60);
+        register(&mut twins.cluster, pinned(sized("other", (1, 400)), 1), 9_000);
+        assert!(twins.live().iter().any(|alloc| alloc.job.id == "other"), "{canaries} canaries");
+
+        set_paused(&mut twins, false);
+        if canaries > 0 {
+            promote(&mut twins);
+        }
+        play(&mut twins, &BOTH, 100);
+        assert_eq!(databases(&twins), [1]);
+    }
 }

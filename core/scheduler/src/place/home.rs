@@ -12,6 +12,7 @@ use super::placer::{Placed, Placer};
 use super::request::Request;
 use super::tally::Verdict;
 use crate::assign::{Picked, has_room, pick};
+use crate::feasible::GroupFilter;
 use crate::usage::{Claim, NodeUse};
 
 /// The holder of the room that instances will grow into. No allocation and no hold has this id.
@@ -82,22 +83,51 @@ impl Placer<'_> {
     }
 
     /// Notes for a hold the room that the successor of `alloc` needs on its node, if that has it without the job's earlier versions.
-    pub(crate) fn note_growth(&mut self, job: &Arc<Job>, alloc: &Alloc) {
-        let Some((at, row)) = job.group_position(&alloc.group).zip(self.cluster.row(alloc.node)) else {
-            return;
-        };
-        let (pass, cluster) = self.pass(job, at, alloc.index);
-        let is_suitable =
-            !matches!(pass.verdict(row), Verdict::Filtered(_)) || pass.awaits_volume(cluster, row);
-        let is_noted =
-            self.awaited_homes.get(&alloc.node).is_some_and(|room| room.awaited.contains(&alloc.id));
-
-        let group = &job.task_groups[at];
-        if is_suitable
-            && !is_noted
-            && has_room(self.cluster.node(row), &mut self.lasting_use(row, job, group, alloc.index), group)
+    pub(crate) fn note_growth(&mut self, job: &Job, alloc: &Alloc) {
+        let Some((group, row)) = job.group(&alloc.group).zip(self.cluster.row(alloc.node)) else { return };
+        let node = self.cluster.node(row);
+        if GroupFilter::new(job, group).reason_alone(node, alloc.index).is_some()
+            || !has_room(node, &mut self.lasting_use(row, job, group, alloc.index), group)
         {
+            return;
+        }
+
+        if self.awaited_homes.get(&alloc.node).is_none_or(|room| !room.awaited.contains(&alloc.id)) {
             self.note_home(row, job, group, alloc.index);
+        }
+        self.await_outdated(job, alloc.node);
+    }
+
+    /// Has the hold on a node count on what the update of the job's groups without sticky disks returns there, so that other jobs may
+    /// use as much of what is free. Their replacements may stay on the node, unless they run as canaries already.
+    fn await_outdated(&mut self, job: &Job, node: NodeId) {
+        let (snapshot, key) = (self.snapshot(), job.key());
+        let Some(room) = self.awaited_homes.get_mut(&node) else { return };
+        let outdated = snapshot.allocs_on_node(node).filter(|alloc| {
+            !alloc.is_terminal() && alloc.job.version < job.version && alloc.job_key() == key
+        });
+        for alloc in outdated {
+            let Some((old, new)) = alloc.task_group().zip(job.group(&alloc.group)) else { continue };
+            let Err(at) = room.awaited.binary_search(&alloc.id) else { continue };
+            if new.has_fixed_disk() {
+                continue;
+            }
+            room.awaited.insert(at, alloc.id);
+
+            let is_own_canary = |other: &Arc<Alloc>| {
+                other.is_canary()
+                    && other.job.version == job.version
+                    && !other.is_terminal()
+                    && (&other.group, other.index) == (&alloc.group, alloc.index)
+            };
+            let has_canaries = new.update.as_ref().is_some_and(|update| update.canary > 0);
+            if !(has_canaries && snapshot.allocs_of_job(&key).any(is_own_canary)) {
+                let (old, new) = (GroupAsk::of(old), GroupAsk::of(new));
+                room.cpu_mhz += old.cpu_mhz.min(new.cpu_mhz);
+                room.memory_mb += old.memory_mb.min(new.memory_mb);
+                room.disk_mb += old.disk_mb.min(new.disk_mb);
+                room.mbits += old.mbits.min(new.mbits);
+            }
         }
     }
 
