@@ -322,8 +322,12 @@ fn keeps_replacement(scope: &Scope<'_>, alloc: &Alloc, replacement: &Alloc) -> b
                 || (!is_on_trial && is_working(scope.snapshot, scope.now, replacement))
         });
     }
+    let is_healthier = alloc.verdict() == Some(false)
+        && !alloc.task_group().is_some_and(|group| group.is_stateful())
+        && is_working(scope.snapshot, scope.now, replacement);
     match rule {
         Some(ReconcileRule::KeepOriginal) => false,
+        _ if is_healthier => true,
         Some(ReconcileRule::KeepReplacement) => true,
         Some(ReconcileRule::LongestRunning) => started(replacement) < started(alloc),
         Some(ReconcileRule::BestScore) | None => {

@@ -142,3 +142,20 @@ fn a_returning_instance_catches_up_without_a_second_deployment() {
     ));
     assert!(decided.contains("stop web/new") && !decided.contains("deployment of"), "{decided}");
 }
+
+#[test]
+fn an_original_that_was_judged_unhealthy_gives_way_unless_it_is_to_be_kept() {
+    for (rule, stopped) in
+        [("best_score", "web/0"), ("longest_running", "web/0"), ("keep_original", "web/new")]
+    {
+        let decided = decisions(&format!(
+            r#"node a
+            node b
+            job web service {{"Group": {{"Disconnect": {{"LostAfter": 60000000000, "Reconcile": "{rule}"}}}}}}
+            alloc web 0 a running started=100 unknown_at=800 next=new unhealthy
+            alloc web 0 b running id=new started=900 previous=0 healthy
+            eval web reconnect"#
+        ));
+        assert!(decided.starts_with(&format!("stop {stopped} ")), "{rule}: {decided}");
+    }
+}
