@@ -265,3 +265,20 @@ fn other_jobs_use_as_much_free_room_as_the_shrinking_group_will_return() {
         assert_eq!(databases(&twins), [1]);
     }
 }
+
+#[test]
+fn instances_with_data_do_not_take_the_room_of_one_that_works() {
+    let sticky = |size| {
+        let mut job = sized("app", size);
+        job.task_groups[0].ephemeral_disk =
+            Some(EphemeralDisk { sticky: true, migrate: false, size_mb: 300 });
+        job
+    };
+    let mut twins = Twins { cluster: Cluster::new(1), job: sticky((2, 2_400)) };
+    add_node(&mut twins.cluster, 1);
+    twins.submit();
+    play(&mut twins, &[1], 10);
+
+    submit(&mut twins, sticky((2, 1_900)));
+    assert_eq!(Vec::from_iter(twins.live().iter().map(|alloc| alloc.job.version)), [0]);
+}

@@ -17,7 +17,8 @@ use crate::usage::Claim;
 /// Returns the groups of a service for which `outcome` finds no room at all, but would once their running instances are updated.
 pub(super) fn crowded_by_old_version(state: &State, job: &Job, outcome: &Outcome) -> BTreeSet<Name> {
     let is_crowded = |name: &Name, metric: &AllocMetric| {
-        let Some(group) = job.group(name) else { return false };
+        // An instance with data would start without it in the room of another.
+        let Some(group) = job.group(name).filter(|group| !group.is_stateful()) else { return false };
         let mut by_node = BTreeMap::<NodeId, Vec<&Alloc>>::new();
         for alloc in larger_instances(state, job, group) {
             by_node.entry(alloc.node).or_default().push(alloc);

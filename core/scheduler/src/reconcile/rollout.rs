@@ -108,11 +108,8 @@ impl<'a> Step<'a> {
         staying: &'a [Arc<Alloc>],
         missing: &[PendingPlacement],
     ) -> Self {
-        // One that waits for its own data gains nothing from room elsewhere.
-        let is_waiting = |place: &&PendingPlacement| {
-            scope.crowded.contains(group.name.as_str()) && !(group.is_stateful() && place.previous.is_some())
-        };
-        let waiting = missing.iter().filter(is_waiting).count();
+        let is_crowded = scope.crowded.contains(group.name.as_str());
+        let waiting = missing.iter().filter(|place| is_crowded && place.previous.is_none()).count();
         Self { group, count: count.saturating_sub(waiting), staying, placed: missing.len() - waiting }
     }
 
