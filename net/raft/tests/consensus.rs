@@ -22,6 +22,7 @@ mod rig;
 mod slow_link;
 
 use std::os::unix::fs::PermissionsExt;
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Instant;
 
@@ -32,7 +33,7 @@ use raft::{
     Barrier, Consensus, Encoded, FatalError, MAX_COMMAND_BYTES, MembershipError, OpenError, ProposeError,
     RealDisk, Role, StartError,
 };
-use rig::{Rig, agree, config, eventually, leader, write};
+use rig::{Rig, Server, agree, config, eventually, leader, write};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn one_server_commits_soon_after_its_start() {
@@ -207,13 +208,14 @@ async fn a_blank_server_gets_a_snapshot_and_a_vote() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_server_that_was_away_for_long_gets_a_snapshot() {
-    let often = |config: &mut raft::Config| {
-        config.snapshot_entries = 50;
-        config.keep_entries = 5;
-        config.chunk_bytes = 1000;
-    };
     let rig = Rig::new();
-    let mut servers = rig.group(3, often).await;
+    let mut servers = rig
+        .group(3, |config| {
+            config.snapshot_entries = 50;
+            config.keep_entries = 5;
+            config.chunk_bytes = 1000;
+        })
+        .await;
     write(&servers, "before").await;
     agree(&servers).await;
     let id = leader(&servers).await.raft.id();
@@ -221,23 +223,17 @@ async fn a_server_that_was_away_for_long_gets_a_snapshot() {
     let away = servers.remove(at);
     let name = away.info.name.clone();
     rig.stop(away).await;
-    for i in 0..300 {
-        write(&servers, &format!("command {i}")).await;
+    let oldest: Vec<_> = servers.iter().map(|server| log_files(server).into_iter().min().unwrap()).collect();
+    for _ in 0..300 {
+        write(&servers, &"x".repeat(2_000)).await;
     }
-    for server in &servers {
-        eventually("a snapshot", || server.raft.status().snapshot.filter(|at| *at > 200)).await;
-    }
-    let mut config = config(&name);
-    often(&mut config);
-    let back = rig.start(config).await;
-    assert_eq!(back.raft.status().snapshot, None, "it was away before the first one");
-    servers.push(back);
+    // A leader purges only between its tries to reach the absent server.
+    eventually("purging", || oldest.iter().all(|file| !file.exists()).then_some(())).await;
+
+    // With the default limits it takes no snapshot of its own.
+    servers.push(rig.start(config(&name)).await);
     assert_eq!(agree(&servers).await.len(), 301);
-    let covered = servers[2].raft.status().snapshot;
-    assert!(
-        covered.is_some_and(|covered| covered > 200),
-        "what it missed is not in the log any more: {covered:?}"
-    );
+    eventually("the leader's snapshot", || servers[2].raft.status().snapshot).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -257,14 +253,16 @@ async fn a_log_that_grows_in_bytes_is_cut_by_a_snapshot() {
             eventually("a snapshot", || Some(servers[0].raft.status().snapshot).filter(|at| *at > covered))
                 .await;
     }
-    let logs =
-        || std::fs::read_dir(&servers[0].dir).unwrap().filter(|file| is_log(file.as_ref().unwrap())).count();
     // 44 commands fill 22 files; what the snapshot before the last covers is gone.
-    eventually("purging", || (logs() <= 13).then_some(())).await;
+    eventually("purging", || (log_files(&servers[0]).len() <= 13).then_some(())).await;
 }
 
-fn is_log(file: &std::fs::DirEntry) -> bool {
-    file.file_name().to_string_lossy().starts_with("wal-")
+fn log_files(server: &Server) -> Vec<PathBuf> {
+    let files = std::fs::read_dir(&server.dir).unwrap().map(Result::unwrap);
+    files
+        .filter(|file| file.file_name().to_string_lossy().starts_with("wal-"))
+        .map(|file| file.path())
+        .collect()
 }
 
 #[tokio::test(flavor = "multi_thread")]
