@@ -1,10 +1,11 @@
-//! Instances with sticky disks that a new version makes larger, in a job whose other groups may have to make way for them.
+//! Instances with sticky disks that a new version makes larger, and the other groups that may have to make way for them.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use model::{Alloc, GroupAsk, Job, JobKind, NodeId, TaskGroup};
+use model::{Alloc, GroupAsk, Job, JobKind, NodeId, TaskGroup, needs_replacement};
 use state::State;
+use state::storage::unclaimed_disks;
 
 /// Whether `one` asks for less of some resource than `other`.
 pub(crate) fn needs_less(one: &TaskGroup, other: &TaskGroup) -> bool {
@@ -28,22 +29,54 @@ pub(crate) fn has_mixed_groups(job: &Job) -> bool {
     job.kind() == JobKind::Service && !job.stop && (1..job.task_groups.len()).contains(&with_disks)
 }
 
-/// Whether the version `job` needs more at an allocation's disk than the allocation has, or other ports.
-pub(crate) fn will_grow(job: &Job, alloc: &Alloc) -> bool {
-    let new = job.group(&alloc.group).filter(|group| group.has_fixed_disk());
-    alloc.task_group().zip(new).is_some_and(|(old, new)| needs_less(old, new) || old.networks != new.networks)
+/// Whether the version `job` has other ports for an allocation's group.
+pub(crate) fn changes_ports(job: &Job, alloc: &Alloc) -> bool {
+    alloc.task_group().zip(job.group(&alloc.group)).is_some_and(|(old, new)| old.networks != new.networks)
 }
 
-/// Returns the live allocations of such instances.
-pub(crate) fn growing(state: &State, job: &Job) -> Vec<Arc<Alloc>> {
-    if !has_mixed_groups(job) {
-        return Vec::new();
-    }
-    state
-        .allocs_of_job(&job.key())
-        .filter(|alloc| !alloc.is_terminal() && will_grow(job, alloc))
-        .cloned()
-        .collect()
+/// Whether a group has a fixed disk in the version `job`, and needs more there than in the version `other`, or other ports.
+pub(crate) fn needs_more(job: &Job, other: &Job, group: &str) -> bool {
+    let new = job.group(group).filter(|group| group.has_fixed_disk());
+    other.group(group).zip(new).is_some_and(|(old, new)| needs_less(old, new) || old.networks != new.networks)
+}
+
+/// Whether the version `job` needs more at an allocation's disk than the allocation has, or other ports.
+pub(crate) fn will_grow(job: &Job, alloc: &Alloc) -> bool {
+    needs_more(job, &alloc.job, &alloc.group)
+}
+
+/// Returns the allocations with disks that `job` needs and cannot move, also those that have ended, by index.
+pub(crate) fn disk_holders(state: &State, job: &Job) -> Vec<Arc<Alloc>> {
+    let key = job.key();
+    let is_needed = |alloc: &&Arc<Alloc>| {
+        let group = job.group(&alloc.group);
+        group.is_some_and(|group| group.has_fixed_disk() && i64::from(alloc.index) < group.count)
+    };
+    let allocs = || state.allocs_of_job(&key).filter(is_needed);
+    let live = allocs().filter(|alloc| !alloc.is_terminal() && !alloc.is_canary());
+    let mut holders: Vec<_> = live.chain(unclaimed_disks(job, allocs())).cloned().collect();
+    holders.sort_by_key(|alloc| (alloc.index, alloc.id));
+    holders.dedup_by_key(|alloc| alloc.id);
+    holders
+}
+
+/// Whether the rollout of `job` replaces an allocation of that job in a step of its own. One with a fixed disk does not count, since it
+/// may in turn wait for its neighbours.
+pub(crate) fn is_replaced_in_steps(state: &State, job: &Job, alloc: &Alloc) -> bool {
+    !alloc.is_terminal()
+        && (&alloc.job.id, &alloc.job.namespace) == (&job.id, &job.namespace)
+        && alloc.job.version < job.version
+        && job.group(&alloc.group).is_some_and(|group| !group.has_fixed_disk())
+        && alloc.gang().is_none()
+        && state.held_groups(&job.key()).is_none_or(|held| !held.contains(&alloc.group))
+        && needs_replacement(&alloc.job, job, &alloc.group)
+}
+
+/// Returns the live canaries of the version `job`.
+pub(crate) fn canaries<'a>(state: &'a State, job: &Job) -> Vec<&'a Arc<Alloc>> {
+    let is_canary =
+        |alloc: &&Arc<Alloc>| alloc.is_canary() && alloc.job.version == job.version && !alloc.is_terminal();
+    state.allocs_of_job(&job.key()).filter(is_canary).collect()
 }
 
 /// When an allocation is replaced, compared with the others of its group.
@@ -65,21 +98,19 @@ pub(crate) struct GrowingNeighbours<'a> {
 impl<'a> GrowingNeighbours<'a> {
     pub(crate) fn of(state: &State, job: &'a Job, group: &TaskGroup) -> Self {
         let mut by_node = BTreeMap::<_, Vec<_>>::new();
-        if !group.has_fixed_disk() {
-            growing(state, job)
-                .into_iter()
-                .for_each(|alloc| by_node.entry(alloc.node).or_default().push(alloc));
+        if !group.has_fixed_disk() && has_mixed_groups(job) {
+            for alloc in disk_holders(state, job).into_iter().filter(|alloc| will_grow(job, alloc)) {
+                by_node.entry(alloc.node).or_default().push(alloc);
+            }
         }
         Self { job, by_node }
     }
 
     pub(crate) fn turn_of(&self, alloc: &Alloc) -> Turn {
-        let changes_ports = |alloc: &Alloc| {
-            let versions = alloc.task_group().zip(self.job.group(&alloc.group));
-            versions.is_some_and(|(old, new)| old.networks != new.networks)
-        };
         let Some(neighbours) = self.by_node.get(&alloc.node) else { return Turn::Any };
-        let partners = neighbours.iter().filter(|other| changes_ports(alloc) && changes_ports(other));
+        let partners = neighbours
+            .iter()
+            .filter(|other| changes_ports(self.job, alloc) && changes_ports(self.job, other));
         partners.map(|other| other.index).min().map_or(Turn::Last, Turn::With)
     }
 }

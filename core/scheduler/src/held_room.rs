@@ -7,8 +7,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use model::{
-    AllocId, Assigned, AssignedDevice, AssignedTask, Exclusive, GroupAsk, HeldRoom, Hold, Job, JobKind, Name,
-    Nanos, NodeId, PlacementRun, Plan, Precedence, Share, StopReason, TaskGroup, Timestamp,
+    Alloc, AllocId, Assigned, AssignedDevice, AssignedTask, Exclusive, GroupAsk, HeldRoom, Hold, Job,
+    JobKind, Name, Nanos, NodeId, PlacementRun, Plan, Precedence, Share, StopReason, TaskGroup, Timestamp,
 };
 use state::State;
 use state::tables::ActiveHold;
@@ -161,6 +161,8 @@ fn makes_way_for(state: &State, job: &Job, held: &ActiveHold<'_>) -> bool {
 #[derive(Debug, Clone)]
 pub(crate) struct KeptFree {
     pub(crate) guards_data: bool,
+    /// Whether the holder counts on room that an eviction would take. One that only keeps free room for its data does not.
+    pub(crate) counts_on_victims: bool,
     ask: GroupAsk,
     assigned: Assigned,
 }
@@ -210,7 +212,11 @@ impl KeptFree {
             exclusive: has_hardware.then(|| Box::new(Exclusive { tasks: vec![task] })),
             memory_max: false,
         };
-        Some(Self { guards_data, ask, assigned })
+        let mut awaited = room.awaited.iter().filter_map(|id| state.alloc(*id));
+        let is_leaving = |alloc: &Arc<Alloc>| alloc.desired.is_terminal() || alloc.job.kind().is_batch();
+        let counts_on_victims =
+            !guards_data || awaited.any(|alloc| !alloc.client_terminal() && is_leaving(alloc));
+        Some(Self { guards_data, counts_on_victims, ask, assigned })
     }
 
     pub(crate) const fn claim(&self) -> Claim<'_> {

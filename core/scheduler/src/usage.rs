@@ -98,6 +98,16 @@ impl Amounts {
             mbits: self.mbits.saturating_sub(other.mbits),
         }
     }
+
+    /// The smaller of both in each dimension.
+    pub(crate) const fn least(self, other: Self) -> Self {
+        self.minus(self.minus(other))
+    }
+
+    /// The larger of both in each dimension.
+    pub(crate) const fn most(self, other: Self) -> Self {
+        self.plus(other.minus(self))
+    }
 }
 
 /// A port that is in use on an address.

@@ -40,7 +40,7 @@ pub(crate) fn fail(
     // What was registered or stopped meanwhile is not taken back.
     let current = state.job(&deployment.job).filter(|job| job.version == deployment.job_version && !job.stop);
     let reverts = current.is_some() && deployment.groups.values().any(|group| group.auto_revert);
-    let stable = if reverts { last_stable(state, deployment) } else { None };
+    let stable = state.last_stable(&deployment.job, deployment.job_version).filter(|_| reverts);
     // A version that was taken back and fails as well would be taken back for ever.
     let same =
         |stable: &&Arc<Job>| current.is_some_and(|current| state::is_same_specification(stable, current));
@@ -69,13 +69,6 @@ pub(crate) fn fail(
     };
     let eval = follow_up(state, now, deployment.id, eval);
     Command::SetDeploymentStatus { update, job: job.map(Box::new), eval }
-}
-
-/// The newest version before the deployment's that was deployed successfully.
-fn last_stable<'a>(state: &'a State, deployment: &Deployment) -> Option<&'a Arc<Job>> {
-    let versions = state.job_versions(&deployment.job).rev();
-    let mut stable = versions.filter(|job| job.stable && job.version < deployment.job_version);
-    stable.next()
 }
 
 /// The command that halts a deployment (`pause`), or lets it go on.

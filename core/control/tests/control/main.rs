@@ -21,6 +21,7 @@ mod deployments;
 mod drains;
 mod ended_services;
 mod events;
+mod evicted_disks;
 mod failures;
 mod fair_shares;
 mod farm;

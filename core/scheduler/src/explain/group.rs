@@ -202,7 +202,10 @@ fn awaited_home(placer: &mut Placer<'_>, question: &Question<'_>, group: usize) 
     of_group.filter(|alloc| i64::from(alloc.index) < task_group.count && is_due(alloc)).find_map(|alloc| {
         let preferred = snapshot.data_node(job, task_group, alloc.index, Some(alloc));
         let request = Request { index: alloc.index, preferred, ..Request::default() };
-        preferred.filter(|_| placer.awaits_home(job, group, &request).is_some())
+        preferred.filter(|_| {
+            placer.awaits_home(job, group, &request).is_some()
+                || placer.awaits_ending_work(job, group, &request)
+        })
     })
 }
 

@@ -147,6 +147,34 @@ pub(crate) fn wait_for_homes(placer: &Placer<'_>, gang: &GangRequest<'_>) -> Opt
     })
 }
 
+/// Returns the first required member that waits for ending batch work, if all would fit otherwise. The room of all is noted for a hold then.
+pub(crate) fn wait_for_ending_work(placer: &mut Placer<'_>, gang: &GangRequest<'_>) -> Option<GangFailure> {
+    let (job, required) = (gang.job, &gang.members[..gang.required]);
+    required.iter().find_map(|member| placer.taken_home(job, member.group, &member.request))?;
+    let mut scratch = placer.clone();
+    scratch.set_preemption(false);
+    gang.replaced.iter().for_each(|alloc| scratch.stop(alloc));
+
+    let mut away = Vec::new();
+    for (rank, member) in required.iter().enumerate() {
+        match scratch.place_at_home(job, member.group, &mut member.request.clone()) {
+            Some(placed) => scratch.note_placed(job, member.group, &placed),
+            None => away.push((rank, member)),
+        }
+    }
+    let mut failure = None;
+    for (rank, Member { group, request }) in away {
+        let mut request = request.clone();
+        if let Some(metric) = scratch.wait_for_ending_work(job, *group, &mut request) {
+            failure.get_or_insert((rank, metric));
+        } else {
+            let placed = scratch.try_place(job, *group, &mut request)?;
+            scratch.note_placed(job, *group, &placed);
+        }
+    }
+    failure.inspect(|_| placer.adopt_notes(scratch))
+}
+
 /// Lists the domains to try: first those with free room, then those in which others could be evicted. If there is none, the
 /// closest is tried for its metrics.
 fn attempts(domains: &[Domain], preempts: bool) -> Vec<(&Domain, bool)> {

@@ -6,8 +6,8 @@ use std::sync::Arc;
 use model::{Alloc, DeploymentId, Eval, Job, Name, Outcome, QueueRole, TaskGroup};
 use state::Snapshot;
 
+use super::coming_growth::{Growth, SparedRoom};
 use super::hold::{hold_homes, hold_through_delays, next_hold};
-use super::later_steps::Growth;
 use super::quota_hold::next_quota_hold;
 use super::resize::{crowded_by_old_version, defer_added_instances};
 use super::stay::Stay;
@@ -102,13 +102,13 @@ fn plan(
     let (mut outcomes, ruled_out) = reconcile(&scope, allocs, &mut followups);
     let created = settle(&mut deployments, eval, &job, &mut outcomes, options.now);
     let active = deployments.current.as_ref().filter(|deployment| deployment.status.is_active());
-    let deployment = created.as_ref().map(|created| created.id).or(active.map(|active| active.id));
+    let active = created.as_ref().or(active.map(AsRef::as_ref));
+    let (deployment, growth) = (active.map(|active| active.id), Growth::of(&scope, &outcomes, active));
     let submitted = deployments.of_submission(eval);
     builder.plan.deployment = created;
     builder.plan.deployment_updates = deployments.updates;
 
-    let growth = Growth::of(&scope, &outcomes);
-    let needs_nodes = !growth.is_empty() || outcomes.iter().any(GroupOutcome::places);
+    let needs_nodes = outcomes.iter().any(GroupOutcome::places);
     let mut placer = new_placer(snapshot, &job, eval, options, needs_nodes);
     placer.know_ruled_out(ruled_out);
     if !job.stop {
@@ -123,9 +123,10 @@ fn plan(
         placer: &mut placer,
         builder: &mut builder,
         failures: BTreeMap::new(),
-        growth,
+        spared: SparedRoom::default(),
     };
-    writer.write(&outcomes);
+    writer.write(&outcomes, &growth);
+    growth.hold(&mut placer, &job, &builder.plan);
     hold_homes(&scope, &builder.plan, placer.awaited_homes(), &mut followups);
 
     follow_own_stops(&scope, &mut builder.plan.stops, &mut followups);

@@ -1,6 +1,7 @@
 //! Job types and their differences.
 
 mod batch;
+mod coming_growth;
 mod generic;
 mod give_way;
 mod hold;

@@ -6,7 +6,9 @@ use std::sync::Arc;
 use model::{Alloc, AllocId, NodeId, StopReason, TaskGroup};
 
 use super::writer::{Unplaced, Writer, request};
-use crate::gang::{GangFailure, GangPlacement, GangRequest, Member, place_gang, wait_for_homes};
+use crate::gang::{
+    GangFailure, GangPlacement, GangRequest, Member, place_gang, wait_for_ending_work, wait_for_homes,
+};
 use crate::reconcile::{GroupOutcome, PendingPlacement, Stop};
 
 /// Most tries in which instances count on the room of allocations that are replaced with them.
@@ -141,6 +143,9 @@ impl Writer<'_, '_> {
             gang.members
                 .iter()
                 .for_each(|member| self.placer.keep_home(gang.job, member.group, &member.request));
+            return Err(failure);
+        }
+        if let Some(failure) = wait_for_ending_work(self.placer, gang) {
             return Err(failure);
         }
         let (placed, failure) = place_gang(self.placer, gang);

@@ -9,8 +9,8 @@ use model::{
 };
 use state::{Snapshot, State};
 
+use super::coming_growth::{Growth, SparedRoom};
 use super::give_way::{gang_gives_way, group_gives_way};
-use super::later_steps::Growth;
 use crate::gang::{GangRequest, Member};
 use crate::place::{Placed, Placer, Request};
 use crate::plan_builder::{Extras, PlanBuilder};
@@ -33,7 +33,7 @@ pub(super) struct Writer<'w, 'a> {
     pub(super) builder: &'w mut PlanBuilder<'a>,
     /// The placements that found no node, by job version and position of the group. An older version may fit where its canary does not.
     pub(super) failures: BTreeMap<(u64, usize), usize>,
-    pub(super) growth: Growth,
+    pub(super) spared: SparedRoom,
 }
 
 /// The placements of a group that still need a node.
@@ -62,13 +62,13 @@ impl<'a> Writer<'_, 'a> {
     }
 
     /// Writes outcomes that are in the order of the job's groups.
-    pub(super) fn write(&mut self, outcomes: &[GroupOutcome]) {
+    pub(super) fn write(&mut self, outcomes: &[GroupOutcome], growth: &Growth) {
         outcomes.iter().for_each(|outcome| self.stop_and_update(outcome));
         let stopping: Vec<_> =
             outcomes.iter().flat_map(|outcome| self.stopping_predecessors(outcome)).collect();
         stopping.iter().for_each(|alloc| self.placer.stop(alloc));
         let unplaced: Vec<_> = outcomes.iter().map(|outcome| self.return_home(outcome)).collect();
-        self.growth.follow(self.job, &self.builder.plan);
+        self.spared = growth.spared_room(self.job, &self.builder.plan);
         let unplaced = self.replace_around_disks(outcomes, &unplaced).unwrap_or_else(|| {
             self.replace_or_swap(outcomes, &unplaced);
             unplaced
@@ -84,7 +84,6 @@ impl<'a> Writer<'_, 'a> {
             self.placer.close(self.job, group);
         }
         self.stop_again(stopping);
-        self.hold_growth();
     }
 
     /// Stops and updates come first: they make room.
@@ -254,11 +253,19 @@ impl<'a> Writer<'_, 'a> {
             return false;
         };
         let mut request = request(self.snapshot, &place.job, at, place);
-        request.penalty.extend(outcome.reserved.union(&self.growth.avoided));
+        if !self.yields
+            && !place.canary
+            && let Some(metric) = self.placer.wait_for_ending_work(&place.job, at, &mut request)
+        {
+            self.builder.fail(group, Some(metric));
+            return false;
+        }
+
+        request.penalty.extend(outcome.reserved.union(&self.spared.avoided));
         let mut result = if self.yields {
             Err(Box::new(self.placer.untried(&place.job, at, Obstacle::Queue)))
         } else if let Some(placed) =
-            self.placer.place_beside_growth(&self.growth.by_node, &place.job, at, &mut request)
+            self.placer.place_beside_growth(&self.spared.by_node, &place.job, at, &mut request)
         {
             Ok(placed)
         } else {

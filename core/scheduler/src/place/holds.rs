@@ -65,10 +65,11 @@ impl Placer<'_> {
 
     /// Returns the rows on which a placement evicts nothing, since a holder counts on the room of those victims.
     pub(super) fn spared_rows(&self, group: &str, request: &Request) -> BTreeSet<usize> {
+        let counted_on = self.holds.rows.iter().filter(|(_, kept)| kept.counts_on_victims);
         if !self.holds.exempt(group, request.index) {
-            return self.held_rows().into_iter().chain(self.holds.slow_rows.iter().copied()).collect();
+            return counted_on.map(|(row, _)| *row).chain(self.holds.slow_rows.iter().copied()).collect();
         }
-        let guarded = self.holds.rows.iter().filter(|(_, kept)| kept.guards_data).map(|(row, _)| *row);
+        let guarded = counted_on.filter(|(_, kept)| kept.guards_data).map(|(row, _)| *row);
         guarded.filter(|row| Some(self.cluster.id(*row)) != request.preferred).collect()
     }
 

@@ -146,14 +146,9 @@ pub(crate) fn is_auto_revert(state: &State, job: &Job) -> bool {
     });
 
     follows_failure
-        && last_stable(state, job).is_some_and(|stable| {
+        && state.last_stable(&key, job.version).is_some_and(|stable| {
             job.task_groups.iter().all(|group| !needs_replacement(stable, job, &group.name))
         })
-}
-
-/// Returns the newest stable version before `job`.
-pub(super) fn last_stable<'a>(state: &'a State, job: &Job) -> Option<&'a Arc<Job>> {
-    state.job_versions(&job.key()).rfind(|earlier| earlier.stable && earlier.version < job.version)
 }
 
 /// The sentence about a deployment that runs.

@@ -14,7 +14,6 @@ use state::availability::{Condition, is_working, was_unknown};
 use state::storage::MAX_CHAIN;
 
 use super::canary::take;
-use super::deployments::last_stable;
 use super::followup::Followups;
 use super::outcome::{GroupOutcome, Note, Stop};
 use super::rollout::rolled_back_with_disk;
@@ -285,7 +284,7 @@ fn awaits_turn(scope: &Scope<'_>, alloc: &Alloc) -> bool {
         && alloc.job.create_index == scope.job.create_index
         && scope.job.group(&alloc.group).and_then(TaskGroup::rolling_update).is_some()
         && !scope.was_deployed(&alloc.group)
-        && !last_stable(scope.snapshot, scope.job).is_some_and(has_overtaken)
+        && !scope.last_stable().is_some_and(has_overtaken)
 }
 
 /// Whether an allocation has an older version than `job`. With a sticky disk only other tasks count: it would lose its data for a change,

@@ -6,7 +6,6 @@ use std::sync::Arc;
 use model::{Alloc, AllocId, Job, TaskGroup, needs_replacement};
 use state::availability::{Availability, HealthBlock};
 
-use super::deployments::last_stable;
 use super::doubles::Bearers;
 use super::outcome::{GroupOutcome, PendingPlacement};
 use super::scope::Scope;
@@ -42,7 +41,7 @@ impl Updates {
 /// Returns a test for the allocations that go back to the last stable version with a sticky disk. They need no canary, which would
 /// prove nothing new and leave its instance empty.
 pub(super) fn rolled_back_with_disk(scope: &Scope<'_>, group: &TaskGroup) -> impl Fn(&Alloc) -> bool + use<> {
-    let stable = group.sticky_disk().and_then(|_| last_stable(scope.snapshot, scope.job));
+    let stable = group.sticky_disk().and_then(|_| scope.last_stable());
     let target = stable.filter(|job| !needs_replacement(job, scope.job, &group.name)).map(|job| job.version);
     move |alloc| target.is_some_and(|version| version < alloc.job.version)
 }

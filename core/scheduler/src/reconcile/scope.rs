@@ -24,7 +24,12 @@ pub(crate) struct Scope<'a> {
     pub(crate) old_deployment: Option<Arc<Deployment>>,
 }
 
-impl Scope<'_> {
+impl<'a> Scope<'a> {
+    /// Returns the newest stable version before the job's current one.
+    pub(crate) fn last_stable(&self) -> Option<&'a Arc<Job>> {
+        self.snapshot.last_stable(&self.eval.job, self.job.version)
+    }
+
     /// Whether an allocation has the job's current version.
     pub(crate) fn is_current(&self, alloc: &Alloc) -> bool {
         alloc.job.version == self.job.version && alloc.job.create_index == self.job.create_index

@@ -5,7 +5,6 @@ use state::State;
 use state::availability::differs_only_in_counts;
 
 use super::cut_off::{is_continued_by, last_wait_for_own_stop};
-use super::deployments::last_stable;
 use super::disconnect::is_unreplaced;
 use super::sticky::last_wait_for_disk;
 
@@ -45,7 +44,9 @@ pub fn last_wait_for_client(
 pub(super) fn only_scales(state: &State, deployment: &Deployment) -> bool {
     state.job_version(&deployment.job, deployment.job_version).is_some_and(|job| {
         job.kind() == JobKind::Service
-            && last_stable(state, job).is_some_and(|stable| differs_only_in_counts(job, stable))
+            && state
+                .last_stable(&job.key(), job.version)
+                .is_some_and(|stable| differs_only_in_counts(job, stable))
     })
 }
 

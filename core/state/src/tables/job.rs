@@ -35,6 +35,12 @@ impl State {
         self.job_versions.get(key)?.get(version)
     }
 
+    /// Returns the newest stable version before `version`, which `auto_revert` restores.
+    #[must_use]
+    pub fn last_stable(&self, key: &JobKey, version: u64) -> Option<&Arc<Job>> {
+        self.job_versions(key).rfind(|earlier| earlier.stable && earlier.version < version)
+    }
+
     /// The kept versions of a job, oldest first.
     pub fn job_versions(&self, key: &JobKey) -> impl DoubleEndedIterator<Item = &Arc<Job>> {
         self.job_versions.get(key).into_iter().flat_map(|versions| versions.values())

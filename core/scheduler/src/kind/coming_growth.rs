@@ -1,0 +1,114 @@
+//! The instances that will need more room beside their sticky disks: later in a rollout, or if `auto_revert` takes it back.
+//!
+//! That room is held against other jobs. The job's other groups may need it meanwhile: they take that of the rollout only as a last
+//! resort, and that of a revert freely, since the revert takes them back too.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use model::{Alloc, Deployment, GroupAsk, Job, NodeId, Plan, TaskGroup};
+
+use crate::growth::{changes_ports, disk_holders, has_mixed_groups, needs_more, will_grow};
+use crate::place::Placer;
+use crate::reconcile::{GroupOutcome, Scope, is_auto_revert};
+
+/// The instances whose room is kept at a time. Each costs every placement of the job a look at its node.
+const MAX_INSTANCES: usize = 32;
+/// The instances whose room is kept for a revert. Every poll writes their nodes to the log.
+const MAX_REVERTED: usize = 256;
+
+/// The last allocation of each such instance, also if it has ended.
+#[derive(Default)]
+pub(super) struct Growth {
+    in_rollout: Vec<Arc<Alloc>>,
+    /// With the version that a revert registers, be it one that may come or the one that is under way.
+    in_revert: Option<(Job, Vec<Arc<Alloc>>)>,
+}
+
+/// The room that a plan leaves to the instances that are next to grow.
+#[derive(Default)]
+pub(super) struct SparedRoom {
+    /// The CPU, memory and disk that they will need beyond what they have.
+    pub(super) by_node: BTreeMap<NodeId, GroupAsk>,
+    /// The nodes on which they may need further ports, cores or devices. Which ones is not known yet.
+    pub(super) avoided: BTreeSet<NodeId>,
+}
+
+impl Growth {
+    /// Finds none after a deployment has failed, nor in groups that wait for a dependency.
+    pub(super) fn of(scope: &Scope<'_>, outcomes: &[GroupOutcome], active: Option<&Deployment>) -> Self {
+        let Scope { snapshot, job, .. } = *scope;
+        if scope.batch || job.stop || scope.failed() || !job.task_groups.iter().any(TaskGroup::has_fixed_disk)
+        {
+            return Self::default();
+        }
+
+        let mut in_rollout = Vec::new();
+        if has_mixed_groups(job) {
+            let held = snapshot.held_groups(&scope.eval.job);
+            in_rollout = disk_holders(snapshot, job);
+            in_rollout.retain(|alloc| {
+                will_grow(job, alloc) && held.is_none_or(|held| !held.contains(&alloc.group))
+            });
+        }
+
+        let reverts = active.is_some_and(|active| active.groups.values().any(|group| group.auto_revert));
+        let stable = scope.last_stable().filter(|_| reverts || is_auto_revert(snapshot, job));
+        Self { in_rollout, in_revert: stable.and_then(|stable| revert(scope, outcomes, stable)) }
+    }
+
+    /// Adds up what the next instances of the rollout need.
+    pub(super) fn spared_room(&self, job: &Job, plan: &Plan) -> SparedRoom {
+        let mut room = SparedRoom::default();
+        for alloc in self.next(job, plan) {
+            let Some((old, new)) = alloc.task_group().zip(job.group(&alloc.group)) else { continue };
+            let has = if alloc.client_terminal() { GroupAsk::default() } else { GroupAsk::of(old) };
+            let needs = GroupAsk::of(new);
+            let sum = room.by_node.entry(alloc.node).or_default();
+            sum.cpu_mhz += needs.cpu_mhz.saturating_sub(has.cpu_mhz);
+            sum.memory_mb += needs.memory_mb.saturating_sub(has.memory_mb);
+            sum.disk_mb += needs.disk_mb.saturating_sub(has.disk_mb);
+            if needs.cores > has.cores
+                || new.total_devices() > old.total_devices()
+                || changes_ports(job, &alloc)
+            {
+                room.avoided.insert(alloc.node);
+            }
+        }
+        room
+    }
+
+    /// Notes for a hold the room of the instances that a finished plan leaves to grow later.
+    pub(super) fn hold(&self, placer: &mut Placer<'_>, job: &Job, plan: &Plan) {
+        placer.note_growth(job, &self.next(job, plan));
+        if let Some((version, allocs)) = &self.in_revert {
+            placer.note_other_growth(version, allocs);
+        }
+    }
+
+    /// Returns the first instances of the rollout that a plan has not placed with the version `job`.
+    fn next(&self, job: &Job, plan: &Plan) -> Vec<Arc<Alloc>> {
+        if self.in_rollout.is_empty() {
+            return Vec::new();
+        }
+        let runs = plan.placements.iter().filter(|run| run.job_version == job.version);
+        let placed: BTreeSet<_> = runs
+            .flat_map(|run| run.placements.iter().map(|placement| (&run.group, placement.index)))
+            .collect();
+        let waiting = self.in_rollout.iter().filter(|alloc| !placed.contains(&(&alloc.group, alloc.index)));
+        waiting.take(MAX_INSTANCES).cloned().collect()
+    }
+}
+
+/// Returns the version that would restore `stable`, and the instances that it would make larger after this step of the rollout.
+fn revert(scope: &Scope<'_>, outcomes: &[GroupOutcome], stable: &Job) -> Option<(Job, Vec<Arc<Alloc>>)> {
+    let updated = outcomes.iter().flat_map(|outcome| &outcome.destructive).map(|(_, alloc)| alloc.id);
+    let updated: BTreeSet<_> = updated.collect();
+    let grows_back = |alloc: &Arc<Alloc>| {
+        let is_replaced = alloc.is_terminal() || updated.contains(&alloc.id);
+        will_grow(stable, alloc) || (is_replaced && needs_more(stable, scope.job, &alloc.group))
+    };
+    let allocs: Vec<_> =
+        disk_holders(scope.snapshot, stable).into_iter().filter(grows_back).take(MAX_REVERTED).collect();
+    (!allocs.is_empty()).then(|| (Job { version: scope.job.version + 1, ..stable.clone() }, allocs))
+}

@@ -1,0 +1,180 @@
+//! The room that instances will grow into beside their sticky disks: what a plan leaves free of it, and what is held against other jobs.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use model::{
+    Alloc, AllocId, Assigned, ClientStatus, DesiredStatus, GroupAsk, HeldRoom, Job, JobKind, NodeId,
+};
+use state::State;
+
+use super::home::Instance;
+use super::placer::{Placed, Placer};
+use super::request::Request;
+use crate::feasible::{GroupFilter, in_scope};
+use crate::growth::{canaries, is_replaced_in_steps};
+use crate::reconcile::will_be_rescheduled;
+use crate::usage::{Amounts, Claim};
+
+/// The holder of the room that instances will grow into. No allocation and no hold has this id.
+const GROWTH: AllocId = AllocId(u128::MAX - 2);
+
+impl Placer<'_> {
+    /// Places an allocation that has no home in free room, and leaves `growth` to the instances that have their data on those nodes.
+    pub(crate) fn place_beside_growth(
+        &mut self,
+        growth: &BTreeMap<NodeId, GroupAsk>,
+        job: &Arc<Job>,
+        group: usize,
+        request: &mut Request,
+    ) -> Option<Placed> {
+        if growth.is_empty() || request.preferred.is_some() {
+            return None;
+        }
+
+        let assigned = Assigned::default();
+        let claim = |ask: GroupAsk| Claim { id: GROWTH, ask, group: None, assigned: &assigned, index: 0 };
+        let rows: Vec<_> =
+            growth.iter().filter_map(|(node, ask)| Some((self.cluster.row(*node)?, claim(*ask)))).collect();
+        for (row, claim) in &rows {
+            self.cluster.add(*row, claim);
+            self.refresh(*row);
+        }
+        let preempts = std::mem::replace(&mut self.preempts, false);
+        let placed = self.try_place(job, group, request);
+        self.preempts = preempts;
+        for (row, claim) in &rows {
+            self.cluster.remove(*row, claim);
+            self.refresh(*row);
+        }
+        placed
+    }
+
+    /// Notes for a hold the room that the successors of `allocs` need on their nodes with the version `job`.
+    pub(crate) fn note_growth(&mut self, job: &Job, allocs: &[Arc<Alloc>]) {
+        let noted = allocs.iter().filter(|alloc| self.note_successor(job, alloc));
+        let nodes: BTreeSet<NodeId> = noted.map(|alloc| alloc.node).collect();
+        if nodes.is_empty() {
+            return;
+        }
+
+        let state = self.snapshot();
+        let canaries = canaries(state, job);
+        for room in self.awaited_homes.values_mut().filter(|room| nodes.contains(&room.node)) {
+            await_outdated(state, job, &canaries, room);
+        }
+    }
+
+    /// Like [`Self::note_growth`], for a version that would come instead of the one noted so far. The hold covers either.
+    pub(crate) fn note_other_growth(&mut self, job: &Job, allocs: &[Arc<Alloc>]) {
+        let state = self.snapshot();
+        let noted = std::mem::take(&mut self.awaited_homes);
+        self.note_growth(job, allocs);
+        for (node, room) in noted {
+            let either = self
+                .awaited_homes
+                .remove(&node)
+                .into_iter()
+                .fold(room, |one, other| widen(state, one, other));
+            self.awaited_homes.insert(node, either);
+        }
+    }
+
+    /// Notes the room of a successor if its node has that without the job's earlier versions, and returns whether it has. The node
+    /// need not be ready: other jobs would be there first when it is again.
+    fn note_successor(&mut self, job: &Job, alloc: &Alloc) -> bool {
+        let state = self.snapshot();
+        let Some((group, node)) = job.group(&alloc.group).zip(state.node(alloc.node)) else { return false };
+        let instance = Instance { job, group, index: alloc.index };
+        if !in_scope(job, node)
+            || GroupFilter::new(job, group).reason_alone(node, alloc.index).is_some()
+            || !instance.will_fit(state, node, &[])
+        {
+            return false;
+        }
+
+        if self.awaited_homes.get(&alloc.node).is_none_or(|room| !room.awaited.contains(&alloc.id)) {
+            self.note_room(node, instance, &[]);
+        }
+        true
+    }
+}
+
+/// Has held room count on what the update of the job's groups without sticky disks returns there, so that other jobs may use as much
+/// of what is free. Their replacements may stay on the node as far as it has room, unless they run as canaries already.
+fn await_outdated(state: &State, job: &Job, canaries: &[&Arc<Alloc>], room: &mut HeldRoom) {
+    let Some(node) = state.node(room.node) else { return };
+    let mut replacements = Amounts::default();
+    for alloc in state.allocs_on_node(room.node).filter(|alloc| is_replaced_in_steps(state, job, alloc)) {
+        let Some((old, new)) = alloc.task_group().zip(job.group(&alloc.group)) else { continue };
+        let Err(at) = room.awaited.binary_search(&alloc.id) else { continue };
+        room.awaited.insert(at, alloc.id);
+        if !canaries.iter().any(|canary| (&canary.group, canary.index) == (&alloc.group, alloc.index)) {
+            let [old, new] = [old, new].map(GroupAsk::of).map(|ask| Amounts::asked(&ask, ask.cpu_mhz));
+            replacements = replacements.plus(old.least(new));
+        }
+    }
+
+    let held = amounts_of(room);
+    let live = state.allocs_on_node(room.node).filter(|alloc| !alloc.client_terminal());
+    let staying = live.filter(|alloc| room.awaited.binary_search(&alloc.id).is_err());
+    let taken = total(staying.chain(crashed_services(state, job, room.node)));
+    let spare = Amounts::of_node(node).minus(taken).minus(held);
+    set_amounts(room, held.plus(replacements.least(spare)));
+}
+
+/// Returns the failed allocations of other jobs' services on a node, whose replacements may need the same room.
+fn crashed_services<'a>(
+    state: &'a State,
+    job: &Job,
+    node: NodeId,
+) -> impl Iterator<Item = &'a Arc<Alloc>> + use<'a> {
+    let key = job.key();
+    state.allocs_on_node(node).filter(move |alloc| {
+        (alloc.client, alloc.desired) == (ClientStatus::Failed, DesiredStatus::Run)
+            && alloc.next.is_none()
+            && alloc.job.kind() == JobKind::Service
+            && alloc.job_key() != key
+            && will_be_rescheduled(alloc)
+            && state.job(&alloc.job_key()).is_some_and(|current| !current.stop)
+    })
+}
+
+/// Returns the least room that includes each of two on the same node.
+fn widen(state: &State, mut one: HeldRoom, other: HeldRoom) -> HeldRoom {
+    // For either, what only the other awaits stays as it is.
+    let beside = |own: &HeldRoom, other: &HeldRoom| {
+        let staying = other.awaited.iter().filter(|id| !own.awaited.contains(id));
+        amounts_of(own).plus(total(staying.filter_map(|id| state.alloc(*id))))
+    };
+    let amounts = beside(&one, &other).most(beside(&other, &one));
+    set_amounts(&mut one, amounts);
+
+    one.allocs = one.allocs.max(other.allocs);
+    for (id, share) in other.devices {
+        let held = one.devices.entry(id).or_default();
+        *held = share.max(*held);
+    }
+    add_missing(&mut one.cores, other.cores);
+    add_missing(&mut one.ports, other.ports);
+    add_missing(&mut one.awaited, other.awaited);
+    one.awaited.sort_unstable();
+    one
+}
+
+fn add_missing<T: PartialEq>(list: &mut Vec<T>, mut further: Vec<T>) {
+    further.retain(|item| !list.contains(item));
+    list.append(&mut further);
+}
+
+fn total<'a>(allocs: impl Iterator<Item = &'a Arc<Alloc>>) -> Amounts {
+    allocs.fold(Amounts::default(), |sum, alloc| sum.plus(Claim::of(alloc).amounts()))
+}
+
+const fn amounts_of(room: &HeldRoom) -> Amounts {
+    Amounts { cpu_mhz: room.cpu_mhz, memory_mb: room.memory_mb, disk_mb: room.disk_mb, mbits: room.mbits }
+}
+
+const fn set_amounts(room: &mut HeldRoom, Amounts { cpu_mhz, memory_mb, disk_mb, mbits }: Amounts) {
+    (room.cpu_mhz, room.memory_mb, room.disk_mb, room.mbits) = (cpu_mhz, memory_mb, disk_mb, mbits);
+}
