@@ -60,16 +60,29 @@ pub(crate) fn disk_holders(state: &State, job: &Job) -> Vec<Arc<Alloc>> {
     holders
 }
 
-/// Whether the rollout of `job` replaces an allocation of that job in a step of its own. One with a fixed disk does not count, since it
-/// may in turn wait for its neighbours.
+/// Whether an allocation belongs to an earlier version of `job`, and has no place in this one.
+pub(crate) fn is_dropped(job: &Job, alloc: &Alloc) -> bool {
+    is_earlier(job, alloc)
+        && job.group(&alloc.group).is_none_or(|group| i64::from(alloc.index) >= group.count)
+}
+
+/// Whether an allocation belongs to an earlier version of `job`, and is not updated in place.
+pub(crate) fn is_replaced(job: &Job, alloc: &Alloc) -> bool {
+    is_dropped(job, alloc) || (is_earlier(job, alloc) && needs_replacement(&alloc.job, job, &alloc.group))
+}
+
+fn is_earlier(job: &Job, alloc: &Alloc) -> bool {
+    alloc.job.version < job.version && (&alloc.job.id, &alloc.job.namespace) == (&job.id, &job.namespace)
+}
+
+/// Whether the rollout of `job` replaces an allocation in a step of its own. One with a fixed disk does not count, since it may in turn
+/// wait for its neighbours.
 pub(crate) fn is_replaced_in_steps(state: &State, job: &Job, alloc: &Alloc) -> bool {
     !alloc.is_terminal()
-        && (&alloc.job.id, &alloc.job.namespace) == (&job.id, &job.namespace)
-        && alloc.job.version < job.version
+        && is_replaced(job, alloc)
         && job.group(&alloc.group).is_some_and(|group| !group.has_fixed_disk())
         && alloc.gang().is_none()
         && state.held_groups(&job.key()).is_none_or(|held| !held.contains(&alloc.group))
-        && needs_replacement(&alloc.job, job, &alloc.group)
 }
 
 /// Returns the live canaries of the version `job`.

@@ -7,8 +7,9 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use model::{
-    Alloc, AllocId, Assigned, AssignedDevice, AssignedTask, Exclusive, GroupAsk, HeldRoom, Hold, Job,
-    JobKind, Name, Nanos, NodeId, PlacementRun, Plan, Precedence, Share, StopReason, TaskGroup, Timestamp,
+    Alloc, AllocId, Assigned, AssignedDevice, AssignedPort, AssignedTask, Exclusive, GroupAsk, HeldRoom,
+    Hold, Job, JobKind, Name, Nanos, NodeId, PlacementRun, Plan, Precedence, Share, StopReason, TaskGroup,
+    Timestamp,
 };
 use state::State;
 use state::tables::ActiveHold;
@@ -19,6 +20,9 @@ use crate::fits::amounts_fit;
 use crate::lazy_use::LazyUse;
 use crate::usage::{Amounts, Claim};
 use crate::victims::may_evict;
+
+/// The feature level from which on servers respect the holds on quotas, and those that guard data while holds are off.
+pub const FURTHER_HOLDS: u8 = 3;
 
 /// The holder of what is kept free. No allocation has this id.
 const HOLDER: AllocId = AllocId(u128::MAX);
@@ -183,45 +187,60 @@ impl KeptFree {
             mbits: mbits.min(free.mbits),
         };
 
-        let devices = room.devices.iter().filter_map(|(id, share)| {
-            let share = used.device_left(id).min(*share);
-            let (vendor, device_type, name) = Default::default();
-            (share > Share::ZERO).then(|| AssignedDevice {
-                vendor,
-                device_type,
-                name,
-                ids: vec![Name::clone(id)],
-                share: Some(share),
-            })
-        });
-        let cores = room.cores.iter().copied().filter(|core| used.core_free(*core));
-        let task = AssignedTask {
-            task: Name::default(),
-            cores: cores.collect(),
-            cpu_shares: 0,
-            devices: devices.collect(),
-        };
-        let has_hardware = !task.cores.is_empty() || !task.devices.is_empty();
-        let assigned = Assigned {
-            ports: room
-                .ports
-                .iter()
-                .filter(|port| used.port_free(&port.host_ip, port.value))
-                .cloned()
-                .collect(),
-            exclusive: has_hardware.then(|| Box::new(Exclusive { tasks: vec![task] })),
-            memory_max: false,
+        let devices = room.devices.iter().map(|(id, share)| (id, used.device_left(id).min(*share)));
+        let assigned = assigned(
+            room.ports.iter().filter(|port| used.port_free(&port.host_ip, port.value)),
+            room.cores.iter().copied().filter(|core| used.core_free(*core)),
+            devices,
+        );
+
+        let is_short = Amounts { cpu_mhz, memory_mb, disk_mb, mbits }.minus(free) != Amounts::default();
+        let keeps_disk = |alloc: &Alloc| {
+            !alloc.desired.is_terminal()
+                && !alloc.job.kind().is_batch()
+                && alloc.task_group().is_some_and(TaskGroup::has_fixed_disk)
         };
         let mut awaited = room.awaited.iter().filter_map(|id| state.alloc(*id));
-        let is_leaving = |alloc: &Arc<Alloc>| alloc.desired.is_terminal() || alloc.job.kind().is_batch();
         let counts_on_victims =
-            !guards_data || awaited.any(|alloc| !alloc.client_terminal() && is_leaving(alloc));
+            !guards_data || is_short || awaited.any(|alloc| !alloc.client_terminal() && !keeps_disk(alloc));
         Some(Self { guards_data, counts_on_victims, ask, assigned })
     }
 
     pub(crate) const fn claim(&self) -> Claim<'_> {
         let id = if self.guards_data { GUARD } else { HOLDER };
         Claim { id, ask: self.ask, group: None, assigned: &self.assigned, index: 0 }
+    }
+}
+
+/// Returns all ports, cores and devices of held room.
+pub(crate) fn held_hardware(room: &HeldRoom) -> Assigned {
+    assigned(
+        room.ports.iter(),
+        room.cores.iter().copied(),
+        room.devices.iter().map(|(id, share)| (id, *share)),
+    )
+}
+
+fn assigned<'r>(
+    ports: impl Iterator<Item = &'r AssignedPort>,
+    cores: impl Iterator<Item = u16>,
+    devices: impl Iterator<Item = (&'r Name, Share)>,
+) -> Assigned {
+    let devices = devices.filter(|(_, share)| *share > Share::ZERO).map(|(id, share)| {
+        let (vendor, device_type, name) = Default::default();
+        AssignedDevice { vendor, device_type, name, ids: vec![Name::clone(id)], share: Some(share) }
+    });
+    let task = AssignedTask {
+        task: Name::default(),
+        cores: cores.collect(),
+        cpu_shares: 0,
+        devices: devices.collect(),
+    };
+    let has_hardware = !task.cores.is_empty() || !task.devices.is_empty();
+    Assigned {
+        ports: ports.cloned().collect(),
+        exclusive: has_hardware.then(|| Box::new(Exclusive { tasks: vec![task] })),
+        memory_max: false,
     }
 }
 

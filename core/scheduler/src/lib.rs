@@ -70,7 +70,7 @@ pub use explain::{
 };
 pub use feasible::{INELIGIBLE, unmet};
 pub use fits::{Misfit, fits};
-pub use held_room::fits_without_holds;
+pub use held_room::{FURTHER_HOLDS, fits_without_holds};
 pub use in_flight::{InFlightPlans, PlanHandle};
 pub use options::Options;
 pub use place::{Distance, NodeVerdict, RUNNERS_UP};

@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 
 use model::{AllocId, ClientStatus, EvalId, EvalStatus, Outcome, Plan, Timestamp};
+use scheduler::FURTHER_HOLDS;
 use state::availability::Condition;
 use state::{Entry, Snapshot, State};
 
@@ -23,9 +24,6 @@ use crate::queue::{Judgement, Queue};
 use crate::server::{Action, Proposal, ProposalOutcome};
 use crate::token::Token;
 use crate::turn::Turn;
-
-/// The feature level from which on servers respect the holds on quotas, and those that guard data while holds are off.
-const FURTHER_HOLDS: u8 = 3;
 
 /// The order of the queue and the broker.
 struct OrderGate<'a> {

@@ -3,7 +3,7 @@
 use model::{ClientStatus, Gang, Job, Nanos, NodeId};
 use testkit::{big_node, with_gpus};
 
-use crate::farm::{Farm, as_service, gpu_job, pinned};
+use crate::farm::{Farm, as_service, gang, gpu_job, pinned};
 
 fn database(id: &str, count: i64) -> Job {
     let mut job = as_service(gpu_job(id, count, 1));
@@ -18,7 +18,6 @@ fn urgent(id: &str, count: i64) -> Job {
 /// Runs jobs on so many nodes with one card each.
 fn running(nodes: usize, jobs: impl IntoIterator<Item = Job>) -> Farm {
     let mut farm = Farm::new(&vec![1; nodes]);
-    farm.configure_queue(|queue| queue.holds = false);
     farm.configure(|config| config.preemption.batch = true);
     jobs.into_iter().for_each(|job| farm.submit(job));
     farm
@@ -45,9 +44,10 @@ fn finish(farm: &mut Farm, is_meant: impl Fn(NodeId) -> bool) {
 
 #[test]
 fn each_returns_to_its_own_node_whichever_is_free_first() {
-    let mut gang = database("b", 2);
-    gang.task_groups[0].gang = Some(Gang::default());
-    for (second, first_free) in [database("b", 2), gang].iter().flat_map(|job| (1..=5).map(move |n| (job, n)))
+    let mut together = database("b", 2);
+    together.task_groups[0].gang = Some(Gang::default());
+    for (second, first_free) in
+        [database("b", 2), together].iter().flat_map(|job| (1..=5).map(move |n| (job, n)))
     {
         let mut farm = running(5, [database("a", 1), second.clone()]);
         let homes = (nodes_of(&farm, "a"), nodes_of(&farm, "b"));
@@ -114,4 +114,33 @@ fn several_wait_each_for_its_own_minute_and_keep_a_node_each() {
     assert_eq!(farm.running(), "db urgent×2");
     farm.pass(Nanos::from_secs(45));
     assert_eq!(farm.running(), "db×2 urgent×2");
+}
+
+#[test]
+fn it_also_passes_up_room_that_the_queue_holds() {
+    let mut farm = running(2, [database("db", 1)]);
+    let home = nodes_of(&farm, "db");
+    evict_all(&mut farm, 2);
+    farm.submit(Job { priority: 55, ..gang("next", 2, 1) });
+
+    finish(&mut farm, |node| node != home[0]);
+    assert_eq!(farm.running(), "urgent");
+}
+
+#[test]
+fn work_that_goes_on_ending_beside_the_room_does_not_renew_the_wait() {
+    let mut farm = running(1, [database("db", 1)]);
+    farm.submit(urgent("long", 1));
+    farm.submit(pinned(urgent("urgent", 8), 2));
+    farm.add_node(with_gpus(big_node(2), 8));
+    farm.obey();
+    farm.pass(Nanos::from_mins(60));
+    farm.submit(Job { priority: 10, ..gpu_job("backlog", 8, 1) });
+
+    for alloc in farm.live("urgent").into_iter().take(3) {
+        assert_eq!(nodes_of(&farm, "db"), []);
+        farm.end(&[alloc], ClientStatus::Complete);
+        farm.pass(Nanos::from_secs(29));
+    }
+    assert_eq!(nodes_of(&farm, "db"), [testkit::node_id(2)]);
 }

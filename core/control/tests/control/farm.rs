@@ -6,7 +6,7 @@ use std::sync::Arc;
 use control::queue::queues;
 use control::{EvalIds, request};
 use model::{
-    Alloc, AllocUpdate, ClientStatus, Constraint, DesiredStatus, Gang, Job, Namespace, Nanos, Node,
+    Alloc, AllocUpdate, ClientStatus, Constraint, DesiredStatus, Gang, Job, Namespace, Nanos, Node, NodeId,
     QueueConfig, SchedulerConfig,
 };
 use state::Command;
@@ -165,11 +165,14 @@ impl Farm {
             by_node.entry(alloc.node).or_default().push(testkit::update(alloc.id, status));
         }
         for (node, updates) in by_node {
-            let Cluster { state, now, .. } = &self.cluster;
-            let command =
-                request::update_allocs(state, *now, &mut self.ids, node, updates).expect("few updates");
-            self.cluster.commit(command);
+            self.send(node, updates);
         }
+    }
+
+    pub(crate) fn send(&mut self, node: NodeId, updates: Vec<AllocUpdate>) {
+        let Cluster { state, now, .. } = &self.cluster;
+        let command = request::update_allocs(state, *now, &mut self.ids, node, updates).expect("few updates");
+        self.cluster.commit(command);
     }
 
     /// Returns the allocations of a job that run, by index.

@@ -1,7 +1,7 @@
 //! The room of an instance that waits for the node with its data, in a cluster whose holds are off.
 
 use control::explain::{Subject, explain};
-use model::{ClientStatus, Job, Nanos, NodeId};
+use model::{AllocUpdate, ClientStatus, Job, Nanos, NodeId, Update};
 use testkit::{big_node, with_gpus};
 
 use crate::farm::{Farm, as_service, cpu_only, gpu_job, pinned};
@@ -92,4 +92,30 @@ fn a_replacement_that_passes_a_hold_of_the_queue_leaves_it_alone() {
     begin_wait(&mut farm);
     register(&mut farm.cluster, pinned(as_service(gpu_job("web", 1, 1)), 1), 102);
     assert_returns(&mut farm, home);
+}
+
+#[test]
+fn all_cards_that_a_revert_needs_are_held() {
+    let update = testkit::job("db").task_groups[0].update.clone().expect("a job of the testkit has one");
+    let version = |cards| {
+        let mut job = database(cards);
+        job.task_groups[0].count = 2;
+        job.task_groups[0].update = Some(Update { auto_revert: true, max_parallel: 2, ..update.clone() });
+        job
+    };
+    let mut farm = Farm::new(&[5]);
+    farm.submit(version(2));
+    for alloc in farm.live("db") {
+        let healthy = Some((true, farm.cluster.now));
+        farm.send(
+            alloc.node,
+            vec![AllocUpdate { healthy, ..testkit::update(alloc.id, ClientStatus::Running) }],
+        );
+    }
+    farm.pass(Nanos::from_secs(5));
+    farm.submit(gpu_job("rival", 4, 1));
+
+    farm.submit(version(1));
+    farm.pass(Nanos::from_secs(30));
+    assert_eq!(farm.running(), "db×2 rival");
 }

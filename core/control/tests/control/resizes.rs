@@ -460,3 +460,22 @@ fn generated_reverts_keep_every_disk() {
     let failed: Vec<_> = seeds().filter_map(|seed| reverted_release(seed).err()).collect();
     assert!(failed.is_empty(), "{}", failed.join("\n"));
 }
+
+#[test]
+fn a_group_that_a_revert_would_remove_counts_as_its_room() {
+    let (mut twins, _) = start(reverting(database((1, 3_000))));
+    register(&mut twins.cluster, pinned(sized("other", (1, 1_000)), 1), 9_000);
+    play(&mut twins, &BOTH, 10);
+    let mut job = reverting(application((1, 1_000), (2, 1_000), 0));
+    job.task_groups[1].constraints = pinned(job.clone(), 1).task_groups[0].constraints.clone();
+    let old = twins.live().into_iter().find(|alloc| &*alloc.group == "db").expect("it runs");
+    submit(&mut twins, job);
+    twins.end(&old, false);
+    set_paused(&mut twins, true);
+    idle(&mut twins);
+
+    let other = |twins: &Twins| twins.live().into_iter().find(|alloc| alloc.job.id == "other");
+    twins.end(&other(&twins).expect("it has room"), true);
+    (0..12).for_each(|_| idle(&mut twins));
+    assert!(other(&twins).is_some(), "{}", twins.cluster.show("other"));
+}

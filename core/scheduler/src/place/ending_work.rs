@@ -5,13 +5,14 @@
 
 use std::sync::Arc;
 
-use model::{Alloc, AllocId, AllocMetric, HeldRoom, Job, Nanos};
+use model::{Alloc, AllocId, AllocMetric, HeldRoom, Job, Nanos, Timestamp};
 
 use super::home::Instance;
 use super::placer::{Placed, Placer};
 use super::request::Request;
 use super::tally::Verdict;
 use crate::assign::has_room;
+use crate::held_room::FURTHER_HOLDS;
 use crate::usage::Claim;
 
 /// How far apart batch work may begin to count as begun together, and for how long the room that it frees is passed up.
@@ -82,16 +83,27 @@ impl Placer<'_> {
         self.awaited_homes = copy.awaited_homes;
     }
 
+    /// Looks at the room as the instance's placement would. Without a hold it makes no choice: a wait could cost it both nodes.
     fn choose(&mut self, job: &Arc<Job>, group: usize, request: &Request) -> Option<Choice> {
-        let home = self.taken_home(job, group, request)?;
-        if !self.is_full(job, group, request.index, home) {
+        let state = self.snapshot();
+        let can_hold = state.config.queue().holds || state.level >= FURTHER_HOLDS;
+        let home = self.taken_home(job, group, request).filter(|_| can_hold)?;
+        let is_exempt = self.holds.exempt(&job.task_groups[group].name, request.index);
+        self.passing_holds(
+            |kept| is_exempt && !kept.guards_data,
+            |placer| placer.choose_beside(home, job, group, request.index),
+        )
+    }
+
+    fn choose_beside(&mut self, home: usize, job: &Arc<Job>, group: usize, index: u32) -> Option<Choice> {
+        if !self.is_full(job, group, index, home) {
             return None;
         }
-        let (pass, cluster) = self.pass(job, group, request.index);
+        let (pass, cluster) = self.pass(job, group, index);
         let open: Vec<_> =
             (0..cluster.len()).filter(|row| pass.verdict(*row) == Verdict::Open).take(MAX_ROWS).collect();
 
-        let (state, instance) = (self.snapshot(), Instance::of(job, group, request.index));
+        let (state, instance) = (self.snapshot(), Instance::of(job, group, index));
         let batch_on = |node| state.allocs_on_node(node).filter(|alloc| is_batch_of_others(alloc, job));
         let running: Vec<_> = batch_on(self.cluster.id(home)).filter(|alloc| !alloc.is_terminal()).collect();
         let is_ended_peer = |other: &&Arc<Alloc>| {
@@ -99,21 +111,43 @@ impl Placer<'_> {
                 && state.now.since(other.modify_time) < TOGETHER
                 && running.iter().any(|alloc| began_together(alloc, other))
         };
-        let mut peers = Vec::new();
-        let (old, fresh): (Vec<_>, Vec<_>) = open.into_iter().partition(|&row| {
-            let mut before = self.cluster.node_use(row).clone();
-            for peer in batch_on(self.cluster.id(row)).filter(is_ended_peer) {
-                before.add(&Claim::of(peer));
-                peers.push(peer);
+        let (mut peers, mut old, mut fresh) = (Vec::new(), None, Vec::new());
+        for row in open {
+            let ended: Vec<_> = batch_on(self.cluster.id(row)).filter(is_ended_peer).collect();
+            let first_end = ended.iter().map(|peer| peer.modify_time).min();
+            match first_end.filter(|time| !self.had_room(row, instance, &ended, *time)) {
+                Some(time) => fresh.push((time, row)),
+                None => old = old.or(Some(row)),
             }
-            has_room(self.cluster.node(row), &mut before, instance.group)
-        });
-        let other = *fresh.first()?;
+            peers.extend(ended);
+        }
+        // A hold that moved on to newer room would renew the wait.
+        let (_, other) = fresh.into_iter().min()?;
 
         let ending = running.iter().filter(|alloc| peers.iter().any(|peer| began_together(alloc, peer)));
         let ending: Vec<_> = ending.map(|alloc| alloc.id).collect();
         let helps = !ending.is_empty() && instance.will_fit(state, self.cluster.node(home), &ending);
-        helps.then(|| old.first().map_or(Choice::Wait { home, ending, other }, |row| Choice::Take(*row)))
+        helps.then(|| old.map_or(Choice::Wait { home, ending, other }, Choice::Take))
+    }
+
+    /// Whether an instance fitted on a row before the first of some allocations ended there, at `time`.
+    fn had_room(
+        &mut self,
+        row: usize,
+        instance: Instance<'_>,
+        ended: &[&Arc<Alloc>],
+        time: Timestamp,
+    ) -> bool {
+        let mut used = self.cluster.node_use(row).clone();
+        let later =
+            self.snapshot().allocs_on_node(self.cluster.id(row)).filter(|alloc| alloc.create_time >= time);
+        for alloc in later.filter(|alloc| !alloc.is_terminal() && is_batch_of_others(alloc, instance.job)) {
+            used.remove(&Claim::of(alloc));
+        }
+        for alloc in ended {
+            used.add(&Claim::of(alloc));
+        }
+        has_room(self.cluster.node(row), &mut used, instance.group)
     }
 }
 

@@ -13,7 +13,12 @@ use super::placer::{Placed, Placer};
 use super::request::Request;
 use super::tally::Verdict;
 use crate::assign::{Picked, has_room, pick};
+use crate::growth::is_replaced;
+use crate::held_room::held_hardware;
 use crate::usage::{Claim, NodeUse};
+
+/// The holder of what is noted for other instances. No allocation and no hold has this id.
+const NOTED: AllocId = AllocId(u128::MAX - 3);
 
 impl Placer<'_> {
     /// Places an allocation on its preferred node if that has room, and nowhere else.
@@ -118,7 +123,12 @@ impl Placer<'_> {
     ) -> Option<Assigned> {
         let state = self.snapshot();
         let used = instance.lasting_use(state, node.id, ending);
-        let Picked { assigned, .. } = pick(node, &used, instance.group, AllocId::NONE).ok()?;
+        let mut beside_noted = used.clone();
+        if let Some(assigned) = &self.awaited_homes.get(&node.id).map(held_hardware) {
+            beside_noted.add(&Claim { id: NOTED, ask: GroupAsk::default(), group: None, assigned, index: 0 });
+        }
+        let pick = |used: &NodeUse| pick(node, used, instance.group, AllocId::NONE).ok();
+        let Picked { assigned, .. } = pick(&beside_noted).or_else(|| pick(&used))?;
 
         let leaving = state.allocs_on_node(node.id).filter(|alloc| !alloc.client_terminal());
         let leaving =
@@ -175,12 +185,13 @@ impl<'j> Instance<'j> {
         has_room(node, &mut self.lasting_use(state, node.id, ending), self.group)
     }
 
-    /// Returns the use of a node without it, the earlier versions of its job, and all that is stopping or `ending`.
+    /// Returns the use of a node without it, what its version of the job replaces, and all that is stopping or `ending`.
     fn lasting_use(self, state: &State, node: NodeId, ending: &[AllocId]) -> NodeUse {
-        let key = self.job.key();
-        let is_outdated = |alloc: &Alloc| alloc.job.version < self.job.version && alloc.job_key() == key;
         let leaves = |alloc: &Alloc| {
-            is_stopping(alloc) || ending.contains(&alloc.id) || is_outdated(alloc) || self.has(alloc)
+            is_stopping(alloc)
+                || ending.contains(&alloc.id)
+                || is_replaced(self.job, alloc)
+                || self.has(alloc)
         };
         let mut used = NodeUse::default();
         for alloc in state.allocs_on_node(node).filter(|alloc| !alloc.client_terminal() && !leaves(alloc)) {

@@ -12,7 +12,7 @@ use super::home::Instance;
 use super::placer::{Placed, Placer};
 use super::request::Request;
 use crate::feasible::{GroupFilter, in_scope};
-use crate::growth::{canaries, is_replaced_in_steps};
+use crate::growth::{canaries, changes_ports, is_dropped, is_replaced_in_steps, needs_less};
 use crate::reconcile::will_be_rescheduled;
 use crate::usage::{Amounts, Claim};
 
@@ -105,13 +105,11 @@ impl Placer<'_> {
 fn await_outdated(state: &State, job: &Job, canaries: &[&Arc<Alloc>], room: &mut HeldRoom) {
     let Some(node) = state.node(room.node) else { return };
     let mut replacements = Amounts::default();
-    for alloc in state.allocs_on_node(room.node).filter(|alloc| is_replaced_in_steps(state, job, alloc)) {
-        let Some((old, new)) = alloc.task_group().zip(job.group(&alloc.group)) else { continue };
-        let Err(at) = room.awaited.binary_search(&alloc.id) else { continue };
-        room.awaited.insert(at, alloc.id);
-        if !canaries.iter().any(|canary| (&canary.group, canary.index) == (&alloc.group, alloc.index)) {
-            let [old, new] = [old, new].map(GroupAsk::of).map(|ask| Amounts::asked(&ask, ask.cpu_mhz));
-            replacements = replacements.plus(old.least(new));
+    for alloc in state.allocs_on_node(room.node).filter(|alloc| !alloc.is_terminal()) {
+        let Some(replacement) = replacement_of(state, job, canaries, alloc) else { continue };
+        if let Err(at) = room.awaited.binary_search(&alloc.id) {
+            room.awaited.insert(at, alloc.id);
+            replacements = replacements.plus(replacement);
         }
     }
 
@@ -121,6 +119,22 @@ fn await_outdated(state: &State, job: &Job, canaries: &[&Arc<Alloc>], room: &mut
     let taken = total(staying.chain(crashed_services(state, job, room.node)));
     let spare = Amounts::of_node(node).minus(taken).minus(held);
     set_amounts(room, held.plus(replacements.least(spare)));
+}
+
+/// Returns how much of an allocation's room its replacement may keep; nothing if the version `job` returns none of that room.
+fn replacement_of(state: &State, job: &Job, canaries: &[&Arc<Alloc>], alloc: &Alloc) -> Option<Amounts> {
+    if is_dropped(job, alloc) {
+        return Some(Amounts::default());
+    }
+    let (old, new) = alloc
+        .task_group()
+        .zip(job.group(&alloc.group))
+        .filter(|_| is_replaced_in_steps(state, job, alloc))?;
+    if canaries.iter().any(|canary| (&canary.group, canary.index) == (&alloc.group, alloc.index)) {
+        return Some(Amounts::default());
+    }
+    let [has, needs] = [old, new].map(GroupAsk::of).map(|ask| Amounts::asked(&ask, ask.cpu_mhz));
+    (needs_less(new, old) || changes_ports(job, alloc)).then(|| has.least(needs))
 }
 
 /// Returns the failed allocations of other jobs' services on a node, whose replacements may need the same room.
