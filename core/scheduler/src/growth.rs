@@ -34,15 +34,10 @@ pub(crate) fn changes_ports(job: &Job, alloc: &Alloc) -> bool {
     alloc.task_group().zip(job.group(&alloc.group)).is_some_and(|(old, new)| old.networks != new.networks)
 }
 
-/// Whether a group has a fixed disk in the version `job`, and needs more there than in the version `other`, or other ports.
-pub(crate) fn needs_more(job: &Job, other: &Job, group: &str) -> bool {
-    let new = job.group(group).filter(|group| group.has_fixed_disk());
-    other.group(group).zip(new).is_some_and(|(old, new)| needs_less(old, new) || old.networks != new.networks)
-}
-
 /// Whether the version `job` needs more at an allocation's disk than the allocation has, or other ports.
 pub(crate) fn will_grow(job: &Job, alloc: &Alloc) -> bool {
-    needs_more(job, &alloc.job, &alloc.group)
+    let new = job.group(&alloc.group).filter(|group| group.has_fixed_disk());
+    alloc.task_group().zip(new).is_some_and(|(old, new)| needs_less(old, new) || changes_ports(job, alloc))
 }
 
 /// Returns the allocations with disks that `job` needs and cannot move, also those that have ended, by index.

@@ -83,6 +83,11 @@ impl BindingHolds {
         holds
     }
 
+    /// Returns only those that guard data.
+    pub(crate) fn of_data(&self) -> Self {
+        Self { of_queue: Vec::new(), ..self.clone() }
+    }
+
     pub(crate) const fn is_empty(&self) -> bool {
         self.of_queue.is_empty() && self.of_data.is_empty()
     }
@@ -126,11 +131,14 @@ fn holds_of_others<'a>(state: &'a State, job: &Job, priority: u8, is_ahead: bool
     let own = Precedence::of(job, priority);
     let is_own = |holder: &Job| holder.id == job.id && holder.namespace == job.namespace;
     let sticky = state.config.queue().fair_share && !state.holds().any(|held| is_own(held.job));
-    let holds = state.holds().filter(|held| {
-        !is_own(held.job)
-            && held.precedence.binds(&own, sticky) == is_ahead
-            && !makes_way_for(state, job, held)
-    });
+    // Room for data is kept no better than the instance would keep it if it ran.
+    let binds = |held: &ActiveHold<'_>| {
+        held.precedence.binds(&own, sticky)
+            && !(held.guards_data && may_evict(&state.config, job.kind(), job.priority, held.job.priority))
+    };
+    let holds = state
+        .holds()
+        .filter(|held| !is_own(held.job) && binds(held) == is_ahead && !makes_way_for(state, job, held));
     holds.collect()
 }
 

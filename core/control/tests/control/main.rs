@@ -54,6 +54,7 @@ mod repairs;
 mod requests;
 mod resizes;
 mod returns;
+mod reverts;
 mod rollbacks;
 mod root_keys;
 mod scale_in;

@@ -1,4 +1,4 @@
-//! The instances that will need more room beside their sticky disks: later in a rollout, or if `auto_revert` takes it back.
+//! The room that instances will need beside their sticky disks: to grow later in a rollout, or if `auto_revert` takes that back.
 //!
 //! That room is held against other jobs. The job's other groups may need it meanwhile: they take that of the rollout only as a last
 //! resort, and that of a revert freely, since the revert takes them back too.
@@ -6,11 +6,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::{Alloc, Deployment, GroupAsk, Job, NodeId, Plan, TaskGroup};
+use model::{Alloc, Deployment, GroupAsk, Job, NodeId, Plan, TaskGroup, needs_replacement};
 
-use crate::growth::{changes_ports, disk_holders, has_mixed_groups, needs_more, will_grow};
+use crate::growth::{changes_ports, disk_holders, has_mixed_groups, will_grow};
 use crate::place::Placer;
-use crate::reconcile::{GroupOutcome, Scope, is_auto_revert};
+use crate::reconcile::{Scope, is_auto_revert};
 
 /// The instances whose room is kept at a time. Each costs every placement of the job a look at its node.
 const MAX_INSTANCES: usize = 32;
@@ -36,7 +36,7 @@ pub(super) struct SparedRoom {
 
 impl Growth {
     /// Finds none after a deployment has failed, nor in groups that wait for a dependency.
-    pub(super) fn of(scope: &Scope<'_>, outcomes: &[GroupOutcome], active: Option<&Deployment>) -> Self {
+    pub(super) fn of(scope: &Scope<'_>, active: Option<&Deployment>) -> Self {
         let Scope { snapshot, job, .. } = *scope;
         if scope.batch || job.stop || scope.failed() || !job.task_groups.iter().any(TaskGroup::has_fixed_disk)
         {
@@ -54,7 +54,7 @@ impl Growth {
 
         let reverts = active.is_some_and(|active| active.groups.values().any(|group| group.auto_revert));
         let stable = scope.last_stable().filter(|_| reverts || is_auto_revert(snapshot, job));
-        Self { in_rollout, in_revert: stable.and_then(|stable| revert(scope, outcomes, stable)) }
+        Self { in_rollout, in_revert: stable.and_then(|stable| revert(scope, stable)) }
     }
 
     /// Adds up what the next instances of the rollout need.
@@ -100,15 +100,16 @@ impl Growth {
     }
 }
 
-/// Returns the version that would restore `stable`, and the instances that it would make larger after this step of the rollout.
-fn revert(scope: &Scope<'_>, outcomes: &[GroupOutcome], stable: &Job) -> Option<(Job, Vec<Arc<Alloc>>)> {
-    let updated = outcomes.iter().flat_map(|outcome| &outcome.destructive).map(|(_, alloc)| alloc.id);
-    let updated: BTreeSet<_> = updated.collect();
-    let grows_back = |alloc: &Arc<Alloc>| {
-        let is_replaced = alloc.is_terminal() || updated.contains(&alloc.id);
-        will_grow(stable, alloc) || (is_replaced && needs_more(stable, scope.job, &alloc.group))
-    };
-    let allocs: Vec<_> =
-        disk_holders(scope.snapshot, stable).into_iter().filter(grows_back).take(MAX_REVERTED).collect();
+/// Returns the version that would restore `stable`, and the instances that it would replace, first those that have left it. Even one of
+/// the same size needs a hold before it fails, since others are as quick to see that as its own job.
+fn revert(scope: &Scope<'_>, stable: &Job) -> Option<(Job, Vec<Arc<Alloc>>)> {
+    let groups = stable.task_groups.iter().map(|group| group.name.as_str());
+    let changed: BTreeSet<_> = groups.filter(|group| needs_replacement(stable, scope.job, group)).collect();
+    let (mut allocs, untouched): (Vec<_>, Vec<_>) =
+        disk_holders(scope.snapshot, stable).into_iter().partition(|alloc| {
+            alloc.job.version != stable.version && needs_replacement(&alloc.job, stable, &alloc.group)
+        });
+    allocs.extend(untouched.into_iter().filter(|alloc| changed.contains(&*alloc.group)));
+    allocs.truncate(MAX_REVERTED);
     (!allocs.is_empty()).then(|| (Job { version: scope.job.version + 1, ..stable.clone() }, allocs))
 }

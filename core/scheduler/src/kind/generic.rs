@@ -39,17 +39,27 @@ pub(super) fn run(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>, batch
         outcome = plan(&BindingHolds::default(), &crowded);
     }
 
-    // Held room is the last choice even for a job that may take it, unless its data is there.
     let passed = BindingHolds::passed_by(snapshot, job, eval.priority, options.now);
-    let placements = || outcome.plan.placements.iter().flat_map(|run| &run.placements);
+    let uses = |holds: &BindingHolds, outcome: &Outcome| {
+        let mut placements = outcome.plan.placements.iter().flat_map(|run| &run.placements);
+        !holds.is_empty() && placements.any(|placement| holds.on(placement.node).next().is_some())
+    };
+
+    // A job that may take the room beside another's data rather evicts others.
+    let guarded = passed.of_data();
+    if uses(&guarded, &outcome) {
+        let careful = plan(&guarded, &crowded);
+        if careful.eval.queued == outcome.eval.queued {
+            outcome = careful;
+        }
+    }
+
+    // Held room is the last choice even for a job that may take it, unless its data is there.
     let may_return_to_data = || {
         job.task_groups.iter().any(TaskGroup::is_stateful)
             && snapshot.allocs_of_job(&eval.job).next().is_some()
     };
-    if passed.is_empty()
-        || placements().all(|placement| passed.on(placement.node).next().is_none())
-        || may_return_to_data()
-    {
+    if !uses(&passed, &outcome) || may_return_to_data() {
         return outcome;
     }
     let elsewhere = plan(&passed, &crowded);
@@ -103,7 +113,7 @@ fn plan(
     let created = settle(&mut deployments, eval, &job, &mut outcomes, options.now);
     let active = deployments.current.as_ref().filter(|deployment| deployment.status.is_active());
     let active = created.as_ref().or(active.map(AsRef::as_ref));
-    let (deployment, growth) = (active.map(|active| active.id), Growth::of(&scope, &outcomes, active));
+    let (deployment, growth) = (active.map(|active| active.id), Growth::of(&scope, active));
     let submitted = deployments.of_submission(eval);
     builder.plan.deployment = created;
     builder.plan.deployment_updates = deployments.updates;

@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use model::{Alloc, AllocId, AllocMetric, HeldRoom, Job, Nanos, Timestamp};
+use model::{Alloc, AllocId, AllocMetric, Job, Nanos, Timestamp};
 
 use super::home::Instance;
 use super::placer::{Placed, Placer};
@@ -74,13 +74,12 @@ impl Placer<'_> {
 
     /// Notes for a hold the room of a placement that is taken back, since the rest of its gang waits.
     pub(crate) fn note_placed(&mut self, job: &Job, group: usize, placed: &Placed) {
-        let room = self.awaited_homes.entry(placed.node).or_insert_with(|| HeldRoom::empty(placed.node));
-        room.add(&job.task_groups[group], &placed.assigned);
+        self.noted.on(placed.node).add(&job.task_groups[group], &placed.assigned);
     }
 
     /// Takes over what a copy of this plan has noted for a hold.
     pub(crate) fn adopt_notes(&mut self, copy: Self) {
-        self.awaited_homes = copy.awaited_homes;
+        self.noted = copy.noted;
     }
 
     /// Looks at the room as the instance's placement would. Without a hold it makes no choice: a wait could cost it both nodes.

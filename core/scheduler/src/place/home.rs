@@ -124,7 +124,7 @@ impl Placer<'_> {
         let state = self.snapshot();
         let used = instance.lasting_use(state, node.id, ending);
         let mut beside_noted = used.clone();
-        if let Some(assigned) = &self.awaited_homes.get(&node.id).map(held_hardware) {
+        if let Some(assigned) = &self.noted.rooms.get(&node.id).map(held_hardware) {
             beside_noted.add(&Claim { id: NOTED, ask: GroupAsk::default(), group: None, assigned, index: 0 });
         }
         let pick = |used: &NodeUse| pick(node, used, instance.group, AllocId::NONE).ok();
@@ -133,7 +133,8 @@ impl Placer<'_> {
         let leaving = state.allocs_on_node(node.id).filter(|alloc| !alloc.client_terminal());
         let leaving =
             leaving.filter(|alloc| is_stopping(alloc) || ending.contains(&alloc.id) || instance.has(alloc));
-        let room = self.awaited_homes.entry(node.id).or_insert_with(|| HeldRoom::empty(node.id));
+        self.noted.instances.insert((node.id, Name::from(instance.group.name.as_str()), instance.index));
+        let room = self.noted.on(node.id);
         room.add(instance.group, &assigned);
         room.awaited.extend(leaving.map(|alloc| alloc.id));
         room.awaited.sort_unstable();
@@ -143,7 +144,7 @@ impl Placer<'_> {
 
     /// Returns the room that was noted for a hold, in the order of the nodes.
     pub(crate) fn awaited_homes(&self) -> Vec<HeldRoom> {
-        self.awaited_homes.values().cloned().collect()
+        self.noted.rooms.values().cloned().collect()
     }
 
     /// Returns the row of data that cannot move, if allocations there are stopping and the instance fits beside those that stay.

@@ -60,7 +60,7 @@ impl Placer<'_> {
 
         let state = self.snapshot();
         let canaries = canaries(state, job);
-        for room in self.awaited_homes.values_mut().filter(|room| nodes.contains(&room.node)) {
+        for room in self.noted.rooms.values_mut().filter(|room| nodes.contains(&room.node)) {
             await_outdated(state, job, &canaries, room);
         }
     }
@@ -68,15 +68,12 @@ impl Placer<'_> {
     /// Like [`Self::note_growth`], for a version that would come instead of the one noted so far. The hold covers either.
     pub(crate) fn note_other_growth(&mut self, job: &Job, allocs: &[Arc<Alloc>]) {
         let state = self.snapshot();
-        let noted = std::mem::take(&mut self.awaited_homes);
+        let noted = std::mem::take(&mut self.noted).rooms;
         self.note_growth(job, allocs);
         for (node, room) in noted {
-            let either = self
-                .awaited_homes
-                .remove(&node)
-                .into_iter()
-                .fold(room, |one, other| widen(state, one, other));
-            self.awaited_homes.insert(node, either);
+            let either =
+                self.noted.rooms.remove(&node).into_iter().fold(room, |one, other| widen(state, one, other));
+            self.noted.rooms.insert(node, either);
         }
     }
 
@@ -93,7 +90,7 @@ impl Placer<'_> {
             return false;
         }
 
-        if self.awaited_homes.get(&alloc.node).is_none_or(|room| !room.awaited.contains(&alloc.id)) {
+        if !self.noted.instances.contains(&(alloc.node, alloc.group.clone(), alloc.index)) {
             self.note_room(node, instance, &[]);
         }
         true

@@ -19,6 +19,7 @@ mod make_room;
 mod metrics;
 mod miss_groups;
 mod near_miss;
+mod noted_room;
 mod picks;
 mod placer;
 mod preempt;

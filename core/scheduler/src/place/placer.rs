@@ -4,14 +4,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use model::{
-    Alloc, AllocId, AllocMetric, Assigned, Eval, HeldRoom, Job, Name, NodeId, NodePool, NodeScore,
-    PassMetrics, SchedulerConfig,
+    Alloc, AllocId, AllocMetric, Assigned, Eval, Job, Name, NodeId, NodePool, NodeScore, PassMetrics,
+    SchedulerConfig,
 };
 use state::State;
 
 use super::change::{Change, ChangeKind, Log};
 use super::group_pass::{GroupPass, PassRules};
 use super::holds::Holds;
+use super::noted_room::NotedRoom;
 use super::preempt::{Evicted, PreemptingSelection};
 use super::request::Request;
 use super::select::{Detail, Selection};
@@ -76,7 +77,7 @@ pub(crate) struct Placer<'a> {
     /// The rows on which plans in flight place.
     pub(super) reserved: BTreeSet<usize>,
     /// The room that instances wait for on the nodes with their disks.
-    pub(super) awaited_homes: BTreeMap<NodeId, HeldRoom>,
+    pub(super) noted: NotedRoom,
     pub(super) eval: &'a Eval,
     seed: u64,
     placed: usize,
@@ -121,7 +122,7 @@ impl<'a> Placer<'a> {
             quota: QuotaLedger::of(snapshot, &eval.job),
             holds: Holds::default(),
             reserved: BTreeSet::new(),
-            awaited_homes: BTreeMap::new(),
+            noted: NotedRoom::default(),
             eval,
             seed,
             placed: 0,
