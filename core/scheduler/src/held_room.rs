@@ -28,6 +28,8 @@ pub const FURTHER_HOLDS: u8 = 3;
 const HOLDER: AllocId = AllocId(u128::MAX);
 /// The same for holds that guard data. They are passed separately, and a claim is given back by its id.
 const GUARD: AllocId = AllocId(u128::MAX - 1);
+/// The same for those among them that yield.
+const YIELDING_GUARD: AllocId = AllocId(u128::MAX - 4);
 
 /// The holds that a job has to respect.
 #[derive(Debug, Clone, Default)]
@@ -83,11 +85,6 @@ impl BindingHolds {
         holds
     }
 
-    /// Returns only those that guard data.
-    pub(crate) fn of_data(&self) -> Self {
-        Self { of_queue: Vec::new(), ..self.clone() }
-    }
-
     pub(crate) const fn is_empty(&self) -> bool {
         self.of_queue.is_empty() && self.of_data.is_empty()
     }
@@ -131,15 +128,27 @@ fn holds_of_others<'a>(state: &'a State, job: &Job, priority: u8, is_ahead: bool
     let own = Precedence::of(job, priority);
     let is_own = |holder: &Job| holder.id == job.id && holder.namespace == job.namespace;
     let sticky = state.config.queue().fair_share && !state.holds().any(|held| is_own(held.job));
-    // Room for data is kept no better than the instance would keep it if it ran.
-    let binds = |held: &ActiveHold<'_>| {
-        held.precedence.binds(&own, sticky)
-            && !(held.guards_data && may_evict(&state.config, job.kind(), job.priority, held.job.priority))
-    };
-    let holds = state
-        .holds()
-        .filter(|held| !is_own(held.job) && binds(held) == is_ahead && !makes_way_for(state, job, held));
+    let holds = state.holds().filter(|held| {
+        !is_own(held.job)
+            && held.precedence.binds(&own, sticky) == is_ahead
+            && !makes_way_for(state, job, held)
+            && !yields_to(state, job, held)
+    });
     holds.collect()
+}
+
+/// Whether a hold guards the data of an instance that `job` could evict if it ran. The job may take that room as a last resort.
+fn yields_to(state: &State, job: &Job, held: &ActiveHold<'_>) -> bool {
+    held.guards_data && may_evict(&state.config, job.kind(), job.priority, held.job.priority)
+}
+
+/// Returns the free room of the holds that yield to a job. No plan is refused for taking it.
+pub(crate) fn yielding_room(state: &State, job: &Job) -> Vec<(NodeId, KeptFree)> {
+    let holds = state.holds().filter(|held| job.kind() != JobKind::System && yields_to(state, job, held));
+    let rooms = holds.flat_map(|held| &held.hold.nodes);
+    rooms
+        .filter_map(|room| Some((room.node, KeptFree { yields: true, ..KeptFree::of(state, room, true)? })))
+        .collect()
 }
 
 /// Returns the held nodes on which a job that backfills would end too late if it had to wait for a victim's `shutdown_delay`.
@@ -175,6 +184,8 @@ pub(crate) struct KeptFree {
     pub(crate) guards_data: bool,
     /// Whether the holder counts on room that an eviction would take. One that only keeps free room for its data does not.
     pub(crate) counts_on_victims: bool,
+    /// Whether it is [`yielding_room`].
+    pub(crate) yields: bool,
     ask: GroupAsk,
     assigned: Assigned,
 }
@@ -211,11 +222,15 @@ impl KeptFree {
         let mut awaited = room.awaited.iter().filter_map(|id| state.alloc(*id));
         let counts_on_victims =
             !guards_data || is_short || awaited.any(|alloc| !alloc.client_terminal() && !keeps_disk(alloc));
-        Some(Self { guards_data, counts_on_victims, ask, assigned })
+        Some(Self { guards_data, counts_on_victims, yields: false, ask, assigned })
     }
 
     pub(crate) const fn claim(&self) -> Claim<'_> {
-        let id = if self.guards_data { GUARD } else { HOLDER };
+        let id = match (self.guards_data, self.yields) {
+            (false, _) => HOLDER,
+            (true, false) => GUARD,
+            (true, true) => YIELDING_GUARD,
+        };
         Claim { id, ask: self.ask, group: None, assigned: &self.assigned, index: 0 }
     }
 }

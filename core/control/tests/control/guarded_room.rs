@@ -94,17 +94,17 @@ fn a_replacement_that_passes_a_hold_of_the_queue_leaves_it_alone() {
     assert_returns(&mut farm, home);
 }
 
-#[test]
-fn all_cards_that_a_revert_needs_are_held() {
+/// Returns `db` with `auto_revert`, and so many instances that are updated together.
+fn reverting(count: i64, cards: u64) -> Job {
     let update = testkit::job("db").task_groups[0].update.clone().expect("a job of the testkit has one");
-    let version = |cards| {
-        let mut job = database(cards);
-        job.task_groups[0].count = 2;
-        job.task_groups[0].update = Some(Update { auto_revert: true, max_parallel: 2, ..update.clone() });
-        job
-    };
-    let mut farm = Farm::new(&[5]);
-    farm.submit(version(2));
+    let mut job = database(cards);
+    job.task_groups[0].count = count;
+    job.task_groups[0].update = Some(Update { auto_revert: true, max_parallel: count, ..update });
+    job
+}
+
+fn deploy(farm: &mut Farm, job: Job) {
+    farm.submit(job);
     for alloc in farm.live("db") {
         let healthy = Some((true, farm.cluster.now));
         farm.send(
@@ -113,9 +113,63 @@ fn all_cards_that_a_revert_needs_are_held() {
         );
     }
     farm.pass(Nanos::from_secs(5));
+}
+
+/// Begins a release that stays without a verdict.
+fn release(farm: &mut Farm, mut job: Job) {
+    job.task_groups[0].tasks[0].env.insert("V".to_owned(), "2".to_owned());
+    farm.submit(job);
+    farm.pass(Nanos::from_secs(5));
+    assert!(farm.cluster.state.holds().any(|held| held.guards_data));
+}
+
+#[test]
+fn a_release_of_the_same_size_keeps_no_second_set_of_cards() {
+    let mut farm = Farm::new(&[4]);
+    farm.submit(gpu_job("early", 1, 2));
+    deploy(&mut farm, reverting(1, 2));
+    release(&mut farm, reverting(1, 2));
+
+    farm.finish("early");
+    farm.pass(Nanos::from_secs(30));
+    farm.submit(gpu_job("late", 1, 2));
+    assert_eq!(farm.running(), "db late");
+}
+
+#[test]
+fn it_does_not_cost_a_waiting_job_its_hold() {
+    let mut farm = Farm::new(&[4]);
+    deploy(&mut farm, reverting(1, 1));
+    farm.submit_singles("small", 3, |job| job);
+    farm.submit(gpu_job("large", 1, 3));
+    release(&mut farm, reverting(1, 1));
+
+    farm.finish("small1");
+    farm.submit(gpu_job("late", 1, 1));
+    farm.expect("db small2 small3", "large(1) late");
+}
+
+#[test]
+fn urgent_work_takes_the_room_of_no_more_reverts_than_it_must() {
+    let mut farm = Farm::new(&[2, 2]);
+    farm.configure(|config| config.preemption.batch = true);
+    deploy(&mut farm, reverting(2, 2));
+    farm.add_node(with_gpus(big_node(3), 1));
+    farm.submit(Job { priority: 10, ..gpu_job("filler", 1, 1) });
+    release(&mut farm, reverting(2, 1));
+
+    farm.submit(Job { priority: 90, ..gpu_job("urgent", 2, 1) });
+    assert!(farm.live("urgent").iter().any(|alloc| alloc.node == testkit::node_id(3)));
+    assert_eq!(farm.live("urgent").len(), 2);
+}
+
+#[test]
+fn all_cards_that_a_revert_needs_are_held() {
+    let mut farm = Farm::new(&[5]);
+    deploy(&mut farm, reverting(2, 2));
     farm.submit(gpu_job("rival", 4, 1));
 
-    farm.submit(version(1));
+    farm.submit(reverting(2, 1));
     farm.pass(Nanos::from_secs(30));
     assert_eq!(farm.running(), "db×2 rival");
 }

@@ -100,16 +100,22 @@ impl Growth {
     }
 }
 
-/// Returns the version that would restore `stable`, and the instances that it would replace, first those that have left it. Even one of
-/// the same size needs a hold before it fails, since others are as quick to see that as its own job.
+/// Returns the version that would restore `stable`, and the instances that it would replace. Even one of the same size needs a hold before
+/// it fails, since others are as quick to see that as its own job.
 fn revert(scope: &Scope<'_>, stable: &Job) -> Option<(Job, Vec<Arc<Alloc>>)> {
     let groups = stable.task_groups.iter().map(|group| group.name.as_str());
     let changed: BTreeSet<_> = groups.filter(|group| needs_replacement(stable, scope.job, group)).collect();
-    let (mut allocs, untouched): (Vec<_>, Vec<_>) =
-        disk_holders(scope.snapshot, stable).into_iter().partition(|alloc| {
-            alloc.job.version != stable.version && needs_replacement(&alloc.job, stable, &alloc.group)
-        });
-    allocs.extend(untouched.into_iter().filter(|alloc| changed.contains(&*alloc.group)));
+    let has_left = |alloc: &Alloc| {
+        alloc.job.version != stable.version && needs_replacement(&alloc.job, stable, &alloc.group)
+    };
+    let mut allocs = disk_holders(scope.snapshot, stable);
+    allocs.retain(|alloc| changed.contains(&*alloc.group) || has_left(alloc));
+
+    // If there are too many: those that have freed room, those on trial, those that are next, and the healthy ones last.
+    allocs.sort_by_cached_key(|alloc| {
+        let has_room = !alloc.is_terminal() && !will_grow(stable, alloc);
+        (has_room, has_left(alloc) && alloc.verdict() == Some(true), !has_left(alloc))
+    });
     allocs.truncate(MAX_REVERTED);
     (!allocs.is_empty()).then(|| (Job { version: scope.job.version + 1, ..stable.clone() }, allocs))
 }

@@ -39,27 +39,17 @@ pub(super) fn run(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>, batch
         outcome = plan(&BindingHolds::default(), &crowded);
     }
 
-    let passed = BindingHolds::passed_by(snapshot, job, eval.priority, options.now);
-    let uses = |holds: &BindingHolds, outcome: &Outcome| {
-        let mut placements = outcome.plan.placements.iter().flat_map(|run| &run.placements);
-        !holds.is_empty() && placements.any(|placement| holds.on(placement.node).next().is_some())
-    };
-
-    // A job that may take the room beside another's data rather evicts others.
-    let guarded = passed.of_data();
-    if uses(&guarded, &outcome) {
-        let careful = plan(&guarded, &crowded);
-        if careful.eval.queued == outcome.eval.queued {
-            outcome = careful;
-        }
-    }
-
     // Held room is the last choice even for a job that may take it, unless its data is there.
+    let passed = BindingHolds::passed_by(snapshot, job, eval.priority, options.now);
+    let placements = || outcome.plan.placements.iter().flat_map(|run| &run.placements);
     let may_return_to_data = || {
         job.task_groups.iter().any(TaskGroup::is_stateful)
             && snapshot.allocs_of_job(&eval.job).next().is_some()
     };
-    if !uses(&passed, &outcome) || may_return_to_data() {
+    if passed.is_empty()
+        || placements().all(|placement| passed.on(placement.node).next().is_none())
+        || may_return_to_data()
+    {
         return outcome;
     }
     let elsewhere = plan(&passed, &crowded);

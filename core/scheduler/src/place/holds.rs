@@ -9,7 +9,7 @@ use super::placer::Placer;
 use super::preempt::Evicted;
 use super::request::Request;
 use super::tally::Verdict;
-use crate::held_room::{BindingHolds, Instances, KeptFree, too_slow_to_clear};
+use crate::held_room::{BindingHolds, Instances, KeptFree, too_slow_to_clear, yielding_room};
 
 /// The room that a plan leaves to jobs that are ahead in the queue.
 #[derive(Debug, Clone, Default)]
@@ -41,7 +41,9 @@ impl Placer<'_> {
         let rows = binding.rooms().chain(further.rooms()).filter_map(|(room, guards_data)| {
             Some((self.cluster.row(room.node)?, KeptFree::of(snapshot, room, guards_data)?))
         });
-        let rows: Vec<_> = rows.collect();
+        let yielding = yielding_room(snapshot, job).into_iter();
+        let rows: Vec<_> =
+            rows.chain(yielding.filter_map(|(node, kept)| Some((self.cluster.row(node)?, kept)))).collect();
         let slow = too_slow_to_clear(snapshot, job, self.eval.priority, now);
         if !rows.is_empty() || !slow.is_empty() {
             self.holds = Holds {
@@ -61,6 +63,28 @@ impl Placer<'_> {
     /// Returns the rows on which room is held for jobs that are ahead.
     pub(crate) fn held_rows(&self) -> BTreeSet<usize> {
         self.holds.rows.iter().map(|(row, _)| *row).collect()
+    }
+
+    /// Returns those of them on which the holder counts on room that is in use.
+    pub(crate) fn awaited_rows(&self) -> BTreeSet<usize> {
+        self.holds.rows.iter().filter(|(_, kept)| kept.counts_on_victims).map(|(row, _)| *row).collect()
+    }
+
+    /// Tries a placement as if the holds that yield to the job did not exist. Does not try if there are none, or the plan may not evict.
+    pub(super) fn as_last_resort<T>(&mut self, attempt: impl FnOnce(&mut Self) -> Option<T>) -> Option<T> {
+        if !self.preempts || !self.holds.rows.iter().any(|(_, kept)| kept.yields) {
+            return None;
+        }
+        self.passing_holds(
+            |kept| kept.yields,
+            |placer| {
+                let firm = placer.holds.rows.iter().filter(|(_, kept)| !kept.yields).cloned().collect();
+                let all = std::mem::replace(&mut placer.holds.rows, firm);
+                let result = attempt(placer);
+                placer.holds.rows = all;
+                result
+            },
+        )
     }
 
     /// Returns the rows on which a placement evicts nothing, since a holder counts on the room of those victims.

@@ -9,6 +9,7 @@ use model::{
 use state::State;
 
 use super::change::{Change, ChangeKind};
+use super::noted_room::prefer_hardware;
 use super::placer::{Placed, Placer};
 use super::request::Request;
 use super::tally::Verdict;
@@ -128,7 +129,13 @@ impl Placer<'_> {
             beside_noted.add(&Claim { id: NOTED, ask: GroupAsk::default(), group: None, assigned, index: 0 });
         }
         let pick = |used: &NodeUse| pick(node, used, instance.group, AllocId::NONE).ok();
-        let Picked { assigned, .. } = pick(&beside_noted).or_else(|| pick(&used))?;
+        let Picked { mut assigned, .. } = pick(&beside_noted).or_else(|| pick(&used))?;
+        let own = state.allocs_on_node(node.id).filter(|alloc| instance.has(alloc));
+        if let Some(last) =
+            own.max_by_key(|alloc| (!alloc.is_terminal(), !alloc.is_canary(), alloc.create_index))
+        {
+            prefer_hardware(&mut assigned, &last.assigned, &beside_noted);
+        }
 
         let leaving = state.allocs_on_node(node.id).filter(|alloc| !alloc.client_terminal());
         let leaving =

@@ -294,6 +294,11 @@ impl<'a> Placer<'a> {
         }
 
         request.id = self.next_id();
+        self.place_or_evict(job, group, request)
+            .or_else(|| self.as_last_resort(|placer| placer.place_or_evict(job, group, request)))
+    }
+
+    fn place_or_evict(&mut self, job: &Arc<Job>, group: usize, request: &Request) -> Option<Placed> {
         let mut placed = self.place_in_free_room(job, group, request);
         if placed.is_none() && self.holds.exempt(&job.task_groups[group].name, request.index) {
             placed = self.passing_holds(
