@@ -211,7 +211,7 @@ impl<'a, 'p> Planner<'a, 'p> {
 
     /// Returns the waits on the nodes that are held already, and on those that are closest to taking a member.
     fn candidates(&mut self, group: usize, members: usize) -> BinaryHeap<Reverse<Wait>> {
-        let held_ahead = self.placer.awaited_rows();
+        let held_ahead = self.placer.rows_of_queue();
         let (pass, cluster) = self.placer.pass(&self.job, group, 0);
         let ask = Amounts::asked(pass.ask(), pass.ask().cpu_mhz);
         let devices: Share = pass.task_group().total_devices();

@@ -173,3 +173,15 @@ fn all_cards_that_a_revert_needs_are_held() {
     farm.pass(Nanos::from_secs(30));
     assert_eq!(farm.running(), "db×2 rival");
 }
+
+#[test]
+fn a_smaller_version_does_not_cost_a_waiting_job_its_hold() {
+    let mut farm = Farm::new(&[5]);
+    deploy(&mut farm, reverting(1, 2));
+    farm.submit(gpu_job("small", 1, 2));
+    farm.submit(gpu_job("large", 1, 3));
+    release(&mut farm, reverting(1, 1));
+
+    farm.submit(gpu_job("late", 1, 1));
+    farm.expect("db small", "large(1) late");
+}

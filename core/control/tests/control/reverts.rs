@@ -13,7 +13,7 @@ use crate::farm::pinned;
 use crate::reference::{Random, seeds};
 use crate::resizes::{add_rival, application, databases, set_paused, sized, submit};
 use crate::returns::{BOTH, last_deployment, play};
-use crate::servers::{add, register};
+use crate::servers::{add, register, stop};
 use crate::twins::Twins;
 
 /// Runs a job on the first of two nodes that can run gangs, and returns its allocations.
@@ -228,4 +228,45 @@ fn work_that_may_evict_the_instance_takes_that_room_if_it_finds_no_other() {
         let urgent = twins.live().into_iter().find(|alloc| alloc.job.id == "urgent");
         assert_eq!(urgent.map(|alloc| alloc.node), Some(node_id(node)));
     }
+}
+
+#[test]
+fn the_hold_outlasts_work_that_has_passed_it() {
+    let (mut twins, old) = start(reverting(database((1, 3_600))));
+    let_services_evict(&mut twins);
+    submit(&mut twins, reverting(database((1, 1_000))));
+    twins.end(&old[0], false);
+    register(&mut twins.cluster, pinned(Job { priority: 90, ..sized("urgent", (1, 3_000)) }, 1), 9_001);
+    add_rival(&mut twins);
+    (0..3).for_each(|_| idle(&mut twins));
+
+    let urgent = twins.live().into_iter().find(|alloc| alloc.job.id == "urgent").expect("it passes");
+    stop(&mut twins.cluster, "urgent", 9_002);
+    twins.end(&urgent, false);
+    idle(&mut twins);
+    assert_eq!(rivals(&twins), 1);
+}
+
+#[test]
+fn a_drained_instance_leaves_a_crashed_one_the_room_of_its_revert() {
+    let (mut twins, _) = start(reverting(database((2, 2_800))));
+    play(&mut twins, &BOTH, 20);
+    submit(&mut twins, reverting(database((2, 1_300))));
+    let old = twins.cluster.state.allocs().find(|alloc| alloc.is_terminal()).cloned().expect("it is updated");
+    twins.end(&old, false);
+    let (new, other): (Vec<_>, Vec<_>) = twins.live().into_iter().partition(|alloc| alloc.node == old.node);
+    twins.end(&new[0], true);
+
+    twins.drain(other[0].node, true);
+    twins.end(&other[0], false);
+    idle(&mut twins);
+    assert_eq!(twins.homes(), []);
+}
+
+#[test]
+fn instances_that_a_version_adds_do_not_hold_back_the_update_that_frees_their_room() {
+    let (mut twins, _) = start(reverting(pinned(database((1, 2_400)), 1)));
+    submit(&mut twins, reverting(pinned(database((3, 1_200)), 1)));
+    play(&mut twins, &BOTH, 60);
+    assert_eq!((databases(&twins), last_deployment(&twins)), (vec![1; 3], (1, DeploymentStatus::Successful)));
 }

@@ -6,11 +6,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::{Alloc, Deployment, GroupAsk, Job, NodeId, Plan, TaskGroup, needs_replacement};
+use model::{
+    Alloc, Deployment, GroupAsk, Job, Name, NodeId, PlacementRun, Plan, TaskGroup, needs_replacement,
+};
 
 use crate::growth::{changes_ports, disk_holders, has_mixed_groups, will_grow};
 use crate::place::Placer;
-use crate::reconcile::{Scope, is_auto_revert};
+use crate::reconcile::{PendingPlacement, Scope, is_auto_revert};
 
 /// The instances whose room is kept at a time. Each costs every placement of the job a look at its node.
 const MAX_INSTANCES: usize = 32;
@@ -32,6 +34,25 @@ pub(super) struct SparedRoom {
     pub(super) by_node: BTreeMap<NodeId, GroupAsk>,
     /// The nodes on which they may need further ports, cores or devices. Which ones is not known yet.
     pub(super) avoided: BTreeSet<NodeId>,
+    /// The instances that are down, each with what a revert needs at its disk.
+    down: Vec<(Arc<Alloc>, GroupAsk)>,
+}
+
+impl SparedRoom {
+    /// Returns the room that an instance must not take if it leaves its own disk: unlike others, it would stay there through a revert.
+    pub(super) fn closed_to(&self, place: &PendingPlacement) -> BTreeMap<NodeId, GroupAsk> {
+        let mut closed = BTreeMap::<NodeId, GroupAsk>::new();
+        let has_disk =
+            |previous: &&Alloc| !place.canary && previous.task_group().is_some_and(TaskGroup::has_fixed_disk);
+        let Some(own) = place.previous.as_deref().filter(has_disk) else { return closed };
+        for (alloc, needs) in self.down.iter().filter(|(alloc, _)| alloc.node != own.node) {
+            let sum = closed.entry(alloc.node).or_default();
+            sum.cpu_mhz += needs.cpu_mhz;
+            sum.memory_mb += needs.memory_mb;
+            sum.disk_mb += needs.disk_mb;
+        }
+        closed
+    }
 }
 
 impl Growth {
@@ -57,9 +78,18 @@ impl Growth {
         Self { in_rollout, in_revert: stable.and_then(|stable| revert(scope, stable)) }
     }
 
-    /// Adds up what the next instances of the rollout need.
+    /// Adds up what the next instances of the rollout need, and finds those that a plan leaves down.
     pub(super) fn spared_room(&self, job: &Job, plan: &Plan) -> SparedRoom {
         let mut room = SparedRoom::default();
+        if let Some((version, allocs)) = &self.in_revert {
+            let placed = placed_instances(plan, |_| true);
+            let down = allocs
+                .iter()
+                .filter(|alloc| alloc.is_terminal() && !placed.contains(&(&alloc.group, alloc.index)));
+            let with_needs =
+                |alloc: &Arc<Alloc>| Some((Arc::clone(alloc), GroupAsk::of(version.group(&alloc.group)?)));
+            room.down = down.take(MAX_INSTANCES).filter_map(with_needs).collect();
+        }
         for alloc in self.next(job, plan) {
             let Some((old, new)) = alloc.task_group().zip(job.group(&alloc.group)) else { continue };
             let has = if alloc.client_terminal() { GroupAsk::default() } else { GroupAsk::of(old) };
@@ -83,6 +113,7 @@ impl Growth {
         placer.note_growth(job, &self.next(job, plan));
         if let Some((version, allocs)) = &self.in_revert {
             placer.note_other_growth(version, allocs);
+            placer.await_placed(plan);
         }
     }
 
@@ -91,13 +122,15 @@ impl Growth {
         if self.in_rollout.is_empty() {
             return Vec::new();
         }
-        let runs = plan.placements.iter().filter(|run| run.job_version == job.version);
-        let placed: BTreeSet<_> = runs
-            .flat_map(|run| run.placements.iter().map(|placement| (&run.group, placement.index)))
-            .collect();
+        let placed = placed_instances(plan, |run| run.job_version == job.version);
         let waiting = self.in_rollout.iter().filter(|alloc| !placed.contains(&(&alloc.group, alloc.index)));
         waiting.take(MAX_INSTANCES).cloned().collect()
     }
+}
+
+fn placed_instances(plan: &Plan, is_meant: impl Fn(&PlacementRun) -> bool) -> BTreeSet<(&Name, u32)> {
+    let runs = plan.placements.iter().filter(|run| is_meant(run));
+    runs.flat_map(|run| run.placements.iter().map(|placement| (&run.group, placement.index))).collect()
 }
 
 /// Returns the version that would restore `stable`, and the instances that it would replace. Even one of the same size needs a hold before

@@ -17,10 +17,14 @@ use crate::usage::Claim;
 /// Returns the groups of a service for which `outcome` finds no room at all, but would once their running instances are updated.
 pub(super) fn crowded_by_old_version(state: &State, job: &Job, outcome: &Outcome) -> BTreeSet<Name> {
     let is_crowded = |name: &Name, metric: &AllocMetric| {
-        // An instance with data would start without it in the room of another.
-        let Some(group) = job.group(name).filter(|group| !group.is_stateful()) else { return false };
+        let Some(group) = job.group(name) else { return false };
+        let larger = larger_instances(state, job, group);
+        // An instance with data would start without it in the room of another. One that the version adds has none.
+        if group.is_stateful() && !is_complete(state, job, &larger) {
+            return false;
+        }
         let mut by_node = BTreeMap::<NodeId, Vec<&Alloc>>::new();
-        for alloc in larger_instances(state, job, group) {
+        for alloc in larger {
             by_node.entry(alloc.node).or_default().push(alloc);
         }
         let is_over_quota = !metric.pass.quota_exhausted.is_empty();
@@ -33,6 +37,16 @@ pub(super) fn crowded_by_old_version(state: &State, job: &Job, outcome: &Outcome
         .filter(|(name, metric)| is_crowded(name, metric))
         .map(|(name, _)| Name::clone(name))
         .collect()
+}
+
+/// Whether all instances are live that a group has in the versions of some of its allocations.
+fn is_complete(state: &State, job: &Job, old: &[&Alloc]) -> bool {
+    let Some(first) = old.first() else { return false };
+    let count = old.iter().filter_map(|alloc| alloc.task_group()).map(|group| group.count).max().unwrap_or(0);
+    let key = job.key();
+    let live = state.allocs_of_job(&key).filter(|alloc| !alloc.is_terminal() && alloc.group == first.group);
+    let indexes: BTreeSet<_> = live.map(|alloc| i64::from(alloc.index)).collect();
+    (0..count).all(|index| indexes.contains(&index))
 }
 
 /// Returns the live allocations of a group that ask for more of some resource than its present version.

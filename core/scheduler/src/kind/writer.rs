@@ -269,7 +269,8 @@ impl<'a> Writer<'_, 'a> {
         {
             Ok(placed)
         } else {
-            self.placer.place(&place.job, at, &mut request)
+            let closed = self.spared.closed_to(place);
+            self.placer.keeping_free(&closed, |placer| placer.place(&place.job, at, &mut request))
         };
         if result.is_err() && place.canary && !surplus.is_empty() && !self.yields {
             result = self.place_instead_of(&std::mem::take(surplus), at, &mut request);

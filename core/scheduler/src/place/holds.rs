@@ -65,9 +65,9 @@ impl Placer<'_> {
         self.holds.rows.iter().map(|(row, _)| *row).collect()
     }
 
-    /// Returns those of them on which the holder counts on room that is in use.
-    pub(crate) fn awaited_rows(&self) -> BTreeSet<usize> {
-        self.holds.rows.iter().filter(|(_, kept)| kept.counts_on_victims).map(|(row, _)| *row).collect()
+    /// Returns those of them that the queue holds.
+    pub(crate) fn rows_of_queue(&self) -> BTreeSet<usize> {
+        self.holds.rows.iter().filter(|(_, kept)| !kept.guards_data).map(|(row, _)| *row).collect()
     }
 
     /// Tries a placement as if the holds that yield to the job did not exist. Does not try if there are none, or the plan may not evict.

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use model::{
-    Alloc, AllocId, Assigned, ClientStatus, DesiredStatus, GroupAsk, HeldRoom, Job, JobKind, NodeId,
+    Alloc, AllocId, Assigned, ClientStatus, DesiredStatus, GroupAsk, HeldRoom, Job, JobKind, NodeId, Plan,
 };
 use state::State;
 
@@ -15,6 +15,7 @@ use crate::feasible::{GroupFilter, in_scope};
 use crate::growth::{canaries, changes_ports, is_dropped, is_replaced_in_steps, needs_less};
 use crate::reconcile::will_be_rescheduled;
 use crate::usage::{Amounts, Claim};
+use crate::victims::may_evict;
 
 /// The holder of the room that instances will grow into. No allocation and no hold has this id.
 const GROWTH: AllocId = AllocId(u128::MAX - 2);
@@ -32,27 +33,55 @@ impl Placer<'_> {
             return None;
         }
 
+        let preempts = std::mem::replace(&mut self.preempts, false);
+        let placed = self.keeping_free(growth, |placer| placer.try_place(job, group, request));
+        self.preempts = preempts;
+        placed
+    }
+
+    /// Does something as if this much more was in use on some nodes.
+    pub(crate) fn keeping_free<T>(
+        &mut self,
+        room: &BTreeMap<NodeId, GroupAsk>,
+        action: impl FnOnce(&mut Self) -> T,
+    ) -> T {
         let assigned = Assigned::default();
         let claim = |ask: GroupAsk| Claim { id: GROWTH, ask, group: None, assigned: &assigned, index: 0 };
         let rows: Vec<_> =
-            growth.iter().filter_map(|(node, ask)| Some((self.cluster.row(*node)?, claim(*ask)))).collect();
+            room.iter().filter_map(|(node, ask)| Some((self.cluster.row(*node)?, claim(*ask)))).collect();
         for (row, claim) in &rows {
             self.cluster.add(*row, claim);
             self.refresh(*row);
         }
-        let preempts = std::mem::replace(&mut self.preempts, false);
-        let placed = self.try_place(job, group, request);
-        self.preempts = preempts;
+        let result = action(self);
         for (row, claim) in &rows {
             self.cluster.remove(*row, claim);
             self.refresh(*row);
         }
-        placed
+        result
     }
 
     /// Notes for a hold the room that the successors of `allocs` need on their nodes with the version `job`.
     pub(crate) fn note_growth(&mut self, job: &Job, allocs: &[Arc<Alloc>]) {
-        let noted = allocs.iter().filter(|alloc| self.note_successor(job, alloc));
+        self.note_successors(job, allocs, |_| false);
+    }
+
+    /// Has noted room count on the allocations that a plan places for its instances.
+    pub(crate) fn await_placed(&mut self, plan: &Plan) {
+        for run in plan.placements.iter().filter(|_| !self.noted.instances.is_empty()) {
+            for placement in &run.placements {
+                if self.noted.instances.contains(&(placement.node, run.group.clone(), placement.index))
+                    && let Some(room) = self.noted.rooms.get_mut(&placement.node)
+                    && let Err(at) = room.awaited.binary_search(&placement.id)
+                {
+                    room.awaited.insert(at, placement.id);
+                }
+            }
+        }
+    }
+
+    fn note_successors(&mut self, job: &Job, allocs: &[Arc<Alloc>], may_leave: impl Fn(&Alloc) -> bool) {
+        let noted = allocs.iter().filter(|alloc| self.note_successor(job, alloc, &may_leave));
         let nodes: BTreeSet<NodeId> = noted.map(|alloc| alloc.node).collect();
         if nodes.is_empty() {
             return;
@@ -66,10 +95,14 @@ impl Placer<'_> {
     }
 
     /// Like [`Self::note_growth`], for a version that would come instead of the one noted so far. The hold covers either.
+    /// It outlasts work that has passed it, so that the room does not go to the next job when that ends.
     pub(crate) fn note_other_growth(&mut self, job: &Job, allocs: &[Arc<Alloc>]) {
         let state = self.snapshot();
         let noted = std::mem::take(&mut self.noted).rooms;
-        self.note_growth(job, allocs);
+        self.note_successors(job, allocs, |other| {
+            let kind = other.job.kind();
+            kind == JobKind::System || may_evict(&state.config, kind, other.job.priority, job.priority)
+        });
         for (node, room) in noted {
             let either =
                 self.noted.rooms.remove(&node).into_iter().fold(room, |one, other| widen(state, one, other));
@@ -77,21 +110,26 @@ impl Placer<'_> {
         }
     }
 
-    /// Notes the room of a successor if its node has that without the job's earlier versions, and returns whether it has. The node
-    /// need not be ready: other jobs would be there first when it is again.
-    fn note_successor(&mut self, job: &Job, alloc: &Alloc) -> bool {
+    /// Notes the room of a successor if its node has that without the job's earlier versions, and if need be without those that
+    /// `may_leave`. Returns whether it has. The node need not be ready: other jobs would be there first when it is again.
+    fn note_successor(&mut self, job: &Job, alloc: &Alloc, may_leave: impl Fn(&Alloc) -> bool) -> bool {
         let state = self.snapshot();
         let Some((group, node)) = job.group(&alloc.group).zip(state.node(alloc.node)) else { return false };
         let instance = Instance { job, group, index: alloc.index };
+        let mut leaving = Vec::new();
+        if !instance.will_fit(state, node, &[]) {
+            let live = state.allocs_on_node(node.id).filter(|other| !other.is_terminal());
+            leaving.extend(live.filter(|other| may_leave(other)).map(|other| other.id));
+        }
         if !in_scope(job, node)
             || GroupFilter::new(job, group).reason_alone(node, alloc.index).is_some()
-            || !instance.will_fit(state, node, &[])
+            || !instance.will_fit(state, node, &leaving)
         {
             return false;
         }
 
         if !self.noted.instances.contains(&(alloc.node, alloc.group.clone(), alloc.index)) {
-            self.note_room(node, instance, &[]);
+            self.note_room(node, instance, &leaving);
         }
         true
     }
