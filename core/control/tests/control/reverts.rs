@@ -270,3 +270,18 @@ fn instances_that_a_version_adds_do_not_hold_back_the_update_that_frees_their_ro
     play(&mut twins, &BOTH, 60);
     assert_eq!((databases(&twins), last_deployment(&twins)), (vec![1; 3], (1, DeploymentStatus::Successful)));
 }
+
+#[test]
+fn the_hold_counts_on_no_more_of_that_work_than_it_must() {
+    let (mut twins, old) = start(reverting(database((1, 2_000))));
+    let_services_evict(&mut twins);
+    let urgent = |id, mhz| pinned(Job { priority: 90, ..sized(id, (1, mhz)) }, 1);
+    register(&mut twins.cluster, urgent("lasting", 1_000), 9_001);
+    submit(&mut twins, reverting(database((1, 500))));
+    twins.end(&old[0], false);
+    register(&mut twins.cluster, urgent("passing", 1_200), 9_002);
+    idle(&mut twins);
+
+    add_rival(&mut twins);
+    assert_eq!(rivals(&twins), 2);
+}

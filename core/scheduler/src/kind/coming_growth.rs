@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use model::{
-    Alloc, Deployment, GroupAsk, Job, Name, NodeId, PlacementRun, Plan, TaskGroup, needs_replacement,
+    Alloc, Deployment, GroupAsk, Hold, Job, Name, NodeId, PlacementRun, Plan, TaskGroup, needs_replacement,
 };
 
 use crate::growth::{changes_ports, disk_holders, has_mixed_groups, will_grow};
@@ -25,6 +25,8 @@ pub(super) struct Growth {
     in_rollout: Vec<Arc<Alloc>>,
     /// With the version that a revert registers, be it one that may come or the one that is under way.
     in_revert: Option<(Job, Vec<Arc<Alloc>>)>,
+    /// The hold on their room that is in force.
+    hold: Option<Arc<Hold>>,
 }
 
 /// The room that a plan leaves to the instances that are next to grow.
@@ -34,7 +36,7 @@ pub(super) struct SparedRoom {
     pub(super) by_node: BTreeMap<NodeId, GroupAsk>,
     /// The nodes on which they may need further ports, cores or devices. Which ones is not known yet.
     pub(super) avoided: BTreeSet<NodeId>,
-    /// The instances that are down, each with what a revert needs at its disk.
+    /// The instances that are down and have a hold, each with what a revert needs at its disk.
     down: Vec<(Arc<Alloc>, GroupAsk)>,
 }
 
@@ -75,20 +77,27 @@ impl Growth {
 
         let reverts = active.is_some_and(|active| active.groups.values().any(|group| group.auto_revert));
         let stable = scope.last_stable().filter(|_| reverts || is_auto_revert(snapshot, job));
-        Self { in_rollout, in_revert: stable.and_then(|stable| revert(scope, stable)) }
+        let in_revert = stable.and_then(|stable| revert(scope, stable));
+        let own = || snapshot.holds().find(|held| held.guards_data && held.eval.job == scope.eval.job);
+        let hold = in_revert.as_ref().and_then(|_| own()).map(|held| Arc::clone(held.hold));
+        Self { in_rollout, in_revert, hold }
     }
 
     /// Adds up what the next instances of the rollout need, and finds those that a plan leaves down.
     pub(super) fn spared_room(&self, job: &Job, plan: &Plan) -> SparedRoom {
         let mut room = SparedRoom::default();
-        if let Some((version, allocs)) = &self.in_revert {
+        if let Some(((version, allocs), hold)) = self.in_revert.as_ref().zip(self.hold.as_ref()) {
             let placed = placed_instances(plan, |_| true);
             let down = allocs
                 .iter()
                 .filter(|alloc| alloc.is_terminal() && !placed.contains(&(&alloc.group, alloc.index)));
             let with_needs =
                 |alloc: &Arc<Alloc>| Some((Arc::clone(alloc), GroupAsk::of(version.group(&alloc.group)?)));
-            room.down = down.take(MAX_INSTANCES).filter_map(with_needs).collect();
+            room.down = down
+                .filter(|alloc| hold.on(alloc.node).is_some())
+                .take(MAX_INSTANCES)
+                .filter_map(with_needs)
+                .collect();
         }
         for alloc in self.next(job, plan) {
             let Some((old, new)) = alloc.task_group().zip(job.group(&alloc.group)) else { continue };

@@ -148,7 +148,8 @@ impl Writer<'_, '_> {
         if let Some(failure) = wait_for_ending_work(self.placer, gang) {
             return Err(failure);
         }
-        let (placed, failure) = place_gang(self.placer, gang);
+        let (placed, failure) =
+            self.placer.firmly_first(|placer| place_gang(placer, gang), |(placed, _)| !placed.is_empty());
         // Those beyond the required number join later.
         for Member { group, request } in gang.members.iter().skip(placed.len()).filter(|_| !placed.is_empty())
         {

@@ -18,9 +18,15 @@ pub(super) struct Holds {
     instances: Arc<Instances>,
     /// The rows on which the job backfills only in free room.
     slow_rows: Arc<[usize]>,
+    /// Whether no single placement may take the room that yields to the job.
+    is_firm: bool,
 }
 
 impl Holds {
+    fn some_yield(&self) -> bool {
+        self.rows.iter().any(|(_, kept)| kept.yields)
+    }
+
     /// Whether an allocation may take room that the queue holds if there is no other, or if its data is there.
     pub(super) fn exempt(&self, group: &str, index: u32) -> bool {
         self.instances.contains(group, index)
@@ -50,6 +56,7 @@ impl Placer<'_> {
                 rows: rows.into(),
                 instances: Arc::new(Instances::of(snapshot, job)),
                 slow_rows: slow.into_iter().filter_map(|node| self.cluster.row(node)).collect(),
+                is_firm: false,
             };
             self.keep_free(true, |_| true);
         }
@@ -72,7 +79,7 @@ impl Placer<'_> {
 
     /// Tries a placement as if the holds that yield to the job did not exist. Does not try if there are none, or the plan may not evict.
     pub(super) fn as_last_resort<T>(&mut self, attempt: impl FnOnce(&mut Self) -> Option<T>) -> Option<T> {
-        if !self.preempts || !self.holds.rows.iter().any(|(_, kept)| kept.yields) {
+        if !self.preempts || self.holds.is_firm || !self.holds.some_yield() {
             return None;
         }
         self.passing_holds(
@@ -85,6 +92,23 @@ impl Placer<'_> {
                 result
             },
         )
+    }
+
+    /// Tries placements that succeed or fail together without any [last resort](Self::as_last_resort) first.
+    pub(crate) fn firmly_first<T>(
+        &mut self,
+        attempt: impl Fn(&mut Self) -> T,
+        has_succeeded: impl Fn(&T) -> bool,
+    ) -> T {
+        if self.holds.some_yield() {
+            self.holds.is_firm = true;
+            let result = attempt(self);
+            self.holds.is_firm = false;
+            if has_succeeded(&result) {
+                return result;
+            }
+        }
+        attempt(self)
     }
 
     /// Returns the rows on which a placement evicts nothing, since a holder counts on the room of those victims.

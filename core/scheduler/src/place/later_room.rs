@@ -116,16 +116,18 @@ impl Placer<'_> {
         let state = self.snapshot();
         let Some((group, node)) = job.group(&alloc.group).zip(state.node(alloc.node)) else { return false };
         let instance = Instance { job, group, index: alloc.index };
-        let mut leaving = Vec::new();
-        if !instance.will_fit(state, node, &[]) {
-            let live = state.allocs_on_node(node.id).filter(|other| !other.is_terminal());
-            leaving.extend(live.filter(|other| may_leave(other)).map(|other| other.id));
-        }
-        if !in_scope(job, node)
-            || GroupFilter::new(job, group).reason_alone(node, alloc.index).is_some()
-            || !instance.will_fit(state, node, &leaving)
-        {
+        if !in_scope(job, node) || GroupFilter::new(job, group).reason_alone(node, alloc.index).is_some() {
             return false;
+        }
+
+        // As few as it takes, the likeliest to end first: nothing is kept free of what they are counted on for.
+        let live = state.allocs_on_node(node.id).filter(|other| !other.is_terminal());
+        let mut others: Vec<_> = live.filter(|other| may_leave(other)).collect();
+        others.sort_by_key(|other| (other.job.kind().is_batch(), other.create_index));
+        let mut leaving = Vec::new();
+        while !instance.will_fit(state, node, &leaving) {
+            let Some(other) = others.pop() else { return false };
+            leaving.push(other.id);
         }
 
         if !self.noted.instances.contains(&(alloc.node, alloc.group.clone(), alloc.index)) {

@@ -33,9 +33,10 @@ pub(super) fn prefer_hardware(picked: &mut Assigned, own: &Assigned, used: &Node
             (&device.vendor, &device.device_type, &device.name)
                 == (&kind.vendor, &kind.device_type, &kind.name)
         };
-        let ids = own_devices()
-            .filter(|device| is_alike(device))
-            .flat_map(|device| device.ids.iter().filter(|id| used.device_left(id) >= device.per_instance()));
+        let alike = picked.tasks.iter().flat_map(|task| &task.devices).filter(|device| is_alike(device));
+        let Some(share) = alike.map(AssignedDevice::per_instance).max() else { continue };
+        let ids = own_devices().filter(|device| is_alike(device)).flat_map(|device| &device.ids);
+        let ids = ids.filter(|id| used.device_left(id) >= share);
         let devices =
             picked.tasks.iter_mut().flat_map(|task| &mut task.devices).filter(|device| is_alike(device));
         exchange(devices.flat_map(|device| &mut device.ids).collect(), &Vec::from_iter(ids));

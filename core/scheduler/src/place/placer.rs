@@ -353,6 +353,17 @@ impl<'a> Placer<'a> {
         request: &mut Request,
         node: NodeId,
     ) -> Result<Placed, Rejection> {
+        let mut attempt = |placer: &mut Self| placer.place_or_evict_on(job, group, request, node);
+        attempt(self).or_else(|rejection| self.as_last_resort(|placer| attempt(placer).ok()).ok_or(rejection))
+    }
+
+    fn place_or_evict_on(
+        &mut self,
+        job: &Arc<Job>,
+        group: usize,
+        request: &mut Request,
+        node: NodeId,
+    ) -> Result<Placed, Rejection> {
         request.id = self.next_id();
         request.preferred = Some(node);
         let over_quota = self.over_quota(&job.task_groups[group]);
