@@ -231,7 +231,9 @@ async fn a_server_that_was_away_for_long_gets_a_snapshot() {
     eventually("purging", || oldest.iter().all(|file| !file.exists()).then_some(())).await;
 
     // With the default limits it takes no snapshot of its own.
-    servers.push(rig.start(config(&name)).await);
+    let back = rig.start(config(&name)).await;
+    assert_eq!(back.raft.status().snapshot, None, "it was away before the first one");
+    servers.push(back);
     assert_eq!(agree(&servers).await.len(), 301);
     eventually("the leader's snapshot", || servers[2].raft.status().snapshot).await;
 }
