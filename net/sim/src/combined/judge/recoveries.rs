@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use model::{Alloc, AllocId, ClientStatus, JobKind, Nanos, NodeStatus, RunState, ServiceHealth, Timestamp};
-use state::{Change, State};
+use state::{Change, Command, State};
 
 use super::Verdict;
 use crate::combined::servers::Commit;
@@ -21,12 +21,12 @@ pub(super) struct Recoveries(BTreeMap<AllocId, Timestamp>);
 
 impl Recoveries {
     pub(super) fn observe(&mut self, commit: &Commit) {
-        let Commit { before, after, .. } = commit;
+        let Commit { before, after, command, .. } = commit;
         self.0.retain(|_, at| after.now.since(*at) < MIN_HEALTHY && *at <= after.now);
         for change in &commit.applied.changes {
             if let Change::Alloc { alloc, .. } = change
                 && before.alloc(alloc.id).is_some_and(|alloc| is_settled(alloc))
-                && reports(before, alloc.id, ServiceHealth::Critical)
+                && (reports(before, alloc.id, ServiceHealth::Critical) || brings_failure(command, alloc.id))
                 && reports(after, alloc.id, ServiceHealth::Passing)
             {
                 self.0.insert(alloc.id, after.now);
@@ -66,6 +66,14 @@ impl Recoveries {
         }
         Ok(())
     }
+}
+
+/// Whether an entry reports a failing check. It may have the report of the recovery too.
+fn brings_failure(command: &Command, alloc: AllocId) -> bool {
+    let Command::UpdateAllocs { updates, .. } = command else { return false };
+    let mut services =
+        updates.iter().filter(|update| update.id == alloc).flat_map(|update| &update.services[..]);
+    services.any(|service| service.health() == ServiceHealth::Critical)
 }
 
 fn is_settled(alloc: &Alloc) -> bool {
