@@ -169,6 +169,12 @@ fn a_failed_instance_beyond_a_lower_count_does_not_displace_a_lower_one() {
     assert_eq!(run(18_071, Clocks::Right, false).violation, None);
 }
 
+/// No version has been promoted yet, and a failed canary has the number of an instance that is missing.
+#[test]
+fn an_instance_that_is_rescheduled_beside_canaries_is_not_also_brought_back() {
+    assert_eq!(run(1_400_802, Clocks::Right, false).violation, None);
+}
+
 /// A promotion overtakes the plan that stops the canary, and it is preempted while it stops.
 #[test]
 fn a_preempted_double_does_not_take_over_the_disk_of_its_instance() {

@@ -58,7 +58,8 @@ impl PlacementSources<'_> {
         let wanted = if older { ceiling.min(of_older()) } else { self.count };
         let missing = wanted.saturating_sub(self.existing.len() + place.len());
         let taken = self.existing.iter().copied().chain(place.iter().map(|place| place.index));
-        let indexes = if older {
+        // The numbers of canaries are free for the instances that they stand beside. Others would have to be doubled.
+        let indexes = if self.canarying {
             Names::new(u32::try_from(ceiling).unwrap_or(u32::MAX), taken).next(missing)
         } else {
             names.next(missing)
