@@ -56,6 +56,19 @@ pub(crate) fn has_room(node: &Node, used: &mut NodeUse, group: &TaskGroup) -> bo
     has_room
 }
 
+/// Adds an allocation of a group to `used` if the node has room for it, and returns whether it has.
+pub(crate) fn take_room(node: &Node, used: &mut NodeUse, group: &TaskGroup) -> bool {
+    let Ok(Picked { assigned, .. }) = pick(node, used, group, AllocId::NONE) else { return false };
+    let id = AllocId(used.allocs.into());
+    let claim = Claim { id, ask: GroupAsk::of(group), group: None, assigned: &assigned, index: 0 };
+    used.add(&claim);
+    let has_room = fits(node, used).is_ok();
+    if !has_room {
+        used.remove(&claim);
+    }
+    has_room
+}
+
 /// Picks the ports of a group's network and of its tasks' own. Static ones come first, so that no dynamic one takes
 /// their numbers.
 ///

@@ -68,7 +68,7 @@ pub fn would_outlast_hold(state: &State, alloc: &Alloc, job: &Job) -> bool {
         holder.job_modify_index < alloc.create_index
             && since <= alloc.create_time
             && precedence.priority.0 >= job.priority
-            && (&holder.id, &holder.namespace) != (&job.id, &job.namespace)
+            && !holder.is_version_of(job)
             && latest_start.is_some_and(|start| new_end.is_none_or(|new_end| new_end > start.max(end)))
     };
     let quota = state.quota_of(&job.namespace).map(|quota| quota.spec.name.as_str());

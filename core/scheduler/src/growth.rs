@@ -3,9 +3,11 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use model::{Alloc, GroupAsk, Job, JobKind, NodeId, TaskGroup, needs_replacement};
+use model::{Alloc, Deployment, GroupAsk, Job, JobKind, NodeId, TaskGroup, needs_replacement};
 use state::State;
 use state::storage::unclaimed_disks;
+
+use crate::reconcile::is_auto_revert;
 
 /// Whether `one` asks for less of some resource than `other`.
 pub(crate) fn needs_less(one: &TaskGroup, other: &TaskGroup) -> bool {
@@ -34,10 +36,25 @@ pub(crate) fn changes_ports(job: &Job, alloc: &Alloc) -> bool {
     alloc.task_group().zip(job.group(&alloc.group)).is_some_and(|(old, new)| old.networks != new.networks)
 }
 
-/// Whether the version `job` needs more at an allocation's disk than the allocation has, or other ports.
+/// Whether the version `job` needs more for an allocation's instance than the allocation has, or other ports.
+pub(crate) fn is_larger(job: &Job, alloc: &Alloc) -> bool {
+    let groups = alloc.task_group().zip(job.group(&alloc.group));
+    groups.is_some_and(|(old, new)| needs_less(old, new) || changes_ports(job, alloc))
+}
+
+/// Whether that is so beside a disk that cannot move.
 pub(crate) fn will_grow(job: &Job, alloc: &Alloc) -> bool {
-    let new = job.group(&alloc.group).filter(|group| group.has_fixed_disk());
-    alloc.task_group().zip(new).is_some_and(|(old, new)| needs_less(old, new) || changes_ports(job, alloc))
+    job.group(&alloc.group).is_some_and(TaskGroup::has_fixed_disk) && is_larger(job, alloc)
+}
+
+/// Returns the version that `auto_revert` restores if the `active` deployment of a job fails, or is restoring.
+pub(crate) fn revert_target<'a>(
+    state: &'a State,
+    job: &Job,
+    active: Option<&Deployment>,
+) -> Option<&'a Arc<Job>> {
+    let reverts = active.is_some_and(|active| active.groups.values().any(|group| group.auto_revert));
+    state.last_stable(&job.key(), job.version).filter(|_| reverts || is_auto_revert(state, job))
 }
 
 /// Returns the allocations with disks that `job` needs and cannot move, also those that have ended, by index.
@@ -67,7 +84,7 @@ pub(crate) fn is_replaced(job: &Job, alloc: &Alloc) -> bool {
 }
 
 fn is_earlier(job: &Job, alloc: &Alloc) -> bool {
-    alloc.job.version < job.version && (&alloc.job.id, &alloc.job.namespace) == (&job.id, &job.namespace)
+    alloc.job.version < job.version && alloc.job.is_version_of(job)
 }
 
 /// Whether the rollout of `job` replaces an allocation in a step of its own. One with a fixed disk does not count, since it may in turn

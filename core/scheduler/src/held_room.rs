@@ -1,35 +1,26 @@
-//! The holds that bind a job, as claims on nodes.
-//!
-//! A hold names all that its job will take on a node. The part of that which is free, and which the awaited work will not return,
-//! counts as in use for the jobs behind it. So they get only what the holder can do without.
+//! The holds that bind a job.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use model::{
-    Alloc, AllocId, Assigned, AssignedDevice, AssignedPort, AssignedTask, Exclusive, GroupAsk, HeldRoom,
-    Hold, Job, JobKind, Name, Nanos, NodeId, PlacementRun, Plan, Precedence, Share, StopReason, TaskGroup,
-    Timestamp,
+    GroupAsk, HeldRoom, Hold, Job, JobKind, Name, Nanos, Node, NodeId, PlacementRun, Plan, Precedence,
+    StopReason, TaskGroup, Timestamp,
 };
 use state::State;
-use state::tables::ActiveHold;
+use state::tables::{ActiveHold, HoldPurpose};
 
 use crate::backfill::longest_stay;
 use crate::feasible::{GroupFilter, in_scope};
 use crate::fits::amounts_fit;
+use crate::joint_room::{JointHold, join_holds};
+use crate::kept_free::{Binding, KeptFree};
 use crate::lazy_use::LazyUse;
-use crate::usage::{Amounts, Claim};
+use crate::usage::{Amounts, stand_ins};
 use crate::victims::may_evict;
 
 /// The feature level from which on servers respect the holds on quotas, and those that guard data while holds are off.
 pub const FURTHER_HOLDS: u8 = 3;
-
-/// The holder of what is kept free. No allocation has this id.
-const HOLDER: AllocId = AllocId(u128::MAX);
-/// The same for holds that guard data. They are passed separately, and a claim is given back by its id.
-const GUARD: AllocId = AllocId(u128::MAX - 1);
-/// The same for those among them that yield.
-const YIELDING_GUARD: AllocId = AllocId(u128::MAX - 4);
 
 /// The holds that a job has to respect.
 #[derive(Debug, Clone, Default)]
@@ -60,9 +51,8 @@ impl BindingHolds {
         }
 
         let mut found = Self::default();
-        for held in holds {
-            let list = if held.guards_data { &mut found.of_data } else { &mut found.of_queue };
-            list.push(Arc::clone(held.hold));
+        for JointHold { hold, guards_data, .. } in join_holds(state, holds) {
+            if guards_data { &mut found.of_data } else { &mut found.of_queue }.push(hold);
         }
         found
     }
@@ -89,18 +79,18 @@ impl BindingHolds {
         self.of_queue.is_empty() && self.of_data.is_empty()
     }
 
-    /// Returns the room on all nodes, each with whether it guards data.
-    pub(crate) fn rooms(&self) -> impl Iterator<Item = (&HeldRoom, bool)> {
-        let of_queue = self.of_queue.iter().flat_map(|hold| &hold.nodes).map(|room| (room, false));
-        of_queue.chain(self.of_data.iter().flat_map(|hold| &hold.nodes).map(|room| (room, true)))
+    /// Returns the room on all nodes, each with how it binds.
+    pub(crate) fn rooms(&self) -> impl Iterator<Item = (&HeldRoom, Binding)> {
+        let of_queue = self.of_queue.iter().flat_map(|hold| &hold.nodes).map(|room| (room, Binding::Queue));
+        of_queue.chain(self.of_data.iter().flat_map(|hold| &hold.nodes).map(|room| (room, Binding::Data)))
     }
 
     /// Like [`Self::rooms`], for one node.
-    pub(crate) fn on(&self, node: NodeId) -> impl Iterator<Item = (&HeldRoom, bool)> {
-        let of_queue = self.of_queue.iter().map(|hold| (hold, false));
+    pub(crate) fn on(&self, node: NodeId) -> impl Iterator<Item = (&HeldRoom, Binding)> {
+        let of_queue = self.of_queue.iter().map(|hold| (hold, Binding::Queue));
         let of_data =
-            self.of_data.iter().filter(move |_| !self.passes_data_on(node)).map(|hold| (hold, true));
-        of_queue.chain(of_data).filter_map(move |(hold, guards_data)| Some((hold.on(node)?, guards_data)))
+            self.of_data.iter().filter(move |_| !self.passes_data_on(node)).map(|hold| (hold, Binding::Data));
+        of_queue.chain(of_data).filter_map(move |(hold, binding)| Some((hold.on(node)?, binding)))
     }
 
     /// Returns the nodes on which room is held for instances whose data is there.
@@ -119,36 +109,49 @@ impl BindingHolds {
     }
 }
 
+/// Returns the holds in force, except those of interrupted instances whose job has since ruled their node out.
+pub fn usable_holds(state: &State) -> impl Iterator<Item = ActiveHold<'_>> {
+    state.holds().filter(|held| {
+        let (HoldPurpose::Interrupted(alloc), job) = (held.purpose, held.job) else { return true };
+        let suits = |(group, node): (&TaskGroup, &Arc<Node>)| {
+            in_scope(job, node) && GroupFilter::new(job, group).reason_alone(node, alloc.index).is_none()
+        };
+        alloc.job.version == job.version
+            || job.group(&alloc.group).zip(state.node(alloc.node)).is_some_and(suits)
+    })
+}
+
 /// Returns the holds of the jobs that are ahead of `job`, or of those behind it.
 fn holds_of_others<'a>(state: &'a State, job: &Job, priority: u8, is_ahead: bool) -> Vec<ActiveHold<'a>> {
-    if job.kind() == JobKind::System || state.holds().next().is_none() {
+    if job.kind() == JobKind::System {
         return Vec::new();
     }
 
     let own = Precedence::of(job, priority);
-    let is_own = |holder: &Job| holder.id == job.id && holder.namespace == job.namespace;
-    let sticky = state.config.queue().fair_share && !state.holds().any(|held| is_own(held.job));
-    let holds = state.holds().filter(|held| {
-        !is_own(held.job)
+    let mut holds: Vec<_> = usable_holds(state).collect();
+    let has_hold = || holds.iter().any(|held| held.job.is_version_of(job) && !held.guards_data());
+    let sticky = state.config.queue().fair_share && !has_hold();
+    holds.retain(|held| {
+        !held.job.is_version_of(job)
             && held.precedence.binds(&own, sticky) == is_ahead
             && !makes_way_for(state, job, held)
             && !yields_to(state, job, held)
     });
-    holds.collect()
+    holds
 }
 
 /// Whether a hold guards the data of an instance that `job` could evict if it ran. The job may take that room as a last resort.
-fn yields_to(state: &State, job: &Job, held: &ActiveHold<'_>) -> bool {
-    held.guards_data && may_evict(&state.config, job.kind(), job.priority, held.job.priority)
+pub(crate) fn yields_to(state: &State, job: &Job, held: &ActiveHold<'_>) -> bool {
+    held.guards_data() && may_evict(&state.config, job.kind(), job.priority, held.job.priority)
 }
 
 /// Returns the free room of the holds that yield to a job. No plan is refused for taking it.
 pub(crate) fn yielding_room(state: &State, job: &Job) -> Vec<(NodeId, KeptFree)> {
-    let holds = state.holds().filter(|held| job.kind() != JobKind::System && yields_to(state, job, held));
-    let rooms = holds.flat_map(|held| &held.hold.nodes);
-    rooms
-        .filter_map(|room| Some((room.node, KeptFree { yields: true, ..KeptFree::of(state, room, true)? })))
-        .collect()
+    let holds =
+        usable_holds(state).filter(|held| job.kind() != JobKind::System && yields_to(state, job, held));
+    let holds = join_holds(state, holds.collect());
+    let rooms = holds.iter().flat_map(|held| &held.hold.nodes);
+    rooms.filter_map(|room| Some((room.node, KeptFree::of(state, room, Binding::YieldingData)?))).collect()
 }
 
 /// Returns the held nodes on which a job that backfills would end too late if it had to wait for a victim's `shutdown_delay`.
@@ -171,100 +174,11 @@ pub(crate) fn too_slow_to_clear(state: &State, job: &Job, priority: u8, now: Tim
 /// Whether a rebalance moves a job onto a held node in order to clear another for the holder.
 fn makes_way_for(state: &State, job: &Job, held: &ActiveHold<'_>) -> bool {
     let for_holder =
-        state.running_rebalance().filter(|rebalance| rebalance.goal.job() == Some(&held.eval.job));
+        state.running_rebalance().filter(|rebalance| rebalance.goal.job() == Some(&held.job.key()));
     for_holder.is_some_and(|rebalance| {
         let key = job.key();
         rebalance.moves.iter().any(|planned| planned.job == key && held.hold.on(planned.to).is_some())
     })
-}
-
-/// The part of a hold's room that is free.
-#[derive(Debug, Clone)]
-pub(crate) struct KeptFree {
-    pub(crate) guards_data: bool,
-    /// Whether the holder counts on room that an eviction would take. One that only keeps free room for its data does not.
-    pub(crate) counts_on_victims: bool,
-    /// Whether it is [`yielding_room`].
-    pub(crate) yields: bool,
-    ask: GroupAsk,
-    assigned: Assigned,
-}
-
-impl KeptFree {
-    /// Compares held room with its node as the state has it, whatever a plan stops there.
-    pub(crate) fn of(state: &State, room: &HeldRoom, guards_data: bool) -> Option<Self> {
-        let has = Amounts::of_node(state.node(room.node)?);
-        let mut lazy = LazyUse::of(state, room.node, false);
-        let used = lazy.without_holders(state);
-        let free = has.minus(used.amounts);
-        let [cpu_mhz, memory_mb, disk_mb, mbits] = state.beyond_awaited(room);
-        let ask = GroupAsk {
-            cpu_mhz: cpu_mhz.min(free.cpu_mhz),
-            cores: 0,
-            memory_mb: memory_mb.min(free.memory_mb),
-            disk_mb: disk_mb.min(free.disk_mb),
-            mbits: mbits.min(free.mbits),
-        };
-
-        let devices = room.devices.iter().map(|(id, share)| (id, used.device_left(id).min(*share)));
-        let assigned = assigned(
-            room.ports.iter().filter(|port| used.port_free(&port.host_ip, port.value)),
-            room.cores.iter().copied().filter(|core| used.core_free(*core)),
-            devices,
-        );
-
-        let is_short = Amounts { cpu_mhz, memory_mb, disk_mb, mbits }.minus(free) != Amounts::default();
-        let keeps_disk = |alloc: &Alloc| {
-            !alloc.desired.is_terminal()
-                && !alloc.job.kind().is_batch()
-                && alloc.task_group().is_some_and(TaskGroup::has_fixed_disk)
-        };
-        let mut awaited = room.awaited.iter().filter_map(|id| state.alloc(*id));
-        let counts_on_victims =
-            !guards_data || is_short || awaited.any(|alloc| !alloc.client_terminal() && !keeps_disk(alloc));
-        Some(Self { guards_data, counts_on_victims, yields: false, ask, assigned })
-    }
-
-    pub(crate) const fn claim(&self) -> Claim<'_> {
-        let id = match (self.guards_data, self.yields) {
-            (false, _) => HOLDER,
-            (true, false) => GUARD,
-            (true, true) => YIELDING_GUARD,
-        };
-        Claim { id, ask: self.ask, group: None, assigned: &self.assigned, index: 0 }
-    }
-}
-
-/// Returns all ports, cores and devices of held room.
-pub(crate) fn held_hardware(room: &HeldRoom) -> Assigned {
-    assigned(
-        room.ports.iter(),
-        room.cores.iter().copied(),
-        room.devices.iter().map(|(id, share)| (id, *share)),
-    )
-}
-
-fn assigned<'r>(
-    ports: impl Iterator<Item = &'r AssignedPort>,
-    cores: impl Iterator<Item = u16>,
-    devices: impl Iterator<Item = (&'r Name, Share)>,
-) -> Assigned {
-    let devices = devices.filter(|(_, share)| *share > Share::ZERO).map(|(id, share)| {
-        let (vendor, device_type, name) = Default::default();
-        AssignedDevice { vendor, device_type, name, ids: vec![Name::clone(id)], share: Some(share) }
-    });
-    let task = AssignedTask {
-        task: Name::default(),
-        cores: cores.collect(),
-        cpu_shares: 0,
-        devices: devices.collect(),
-    };
-    let has_hardware = !task.cores.is_empty() || !task.devices.is_empty();
-    Assigned {
-        ports: ports.cloned().collect(),
-        exclusive: has_hardware.then(|| Box::new(Exclusive { tasks: vec![task] })),
-        memory_max: false,
-    }
 }
 
 /// Whether an allocation of a group could start on a node now, if nothing was held there.
@@ -276,7 +190,7 @@ pub fn fits_without_holds(state: &State, job: &Job, group: &TaskGroup, node: Nod
     let (mut lazy, ask) = (LazyUse::of(state, node.id, false), GroupAsk::of(group));
     let wanted = lazy.without_holders(state).amounts.plus(Amounts::asked(&ask, ask.cpu_mhz));
     amounts_fit(Amounts::of_node(node), wanted).is_ok()
-        && lazy.pick(state, node, group, HOLDER).is_ok()
+        && lazy.pick(state, node, group, stand_ins::QUEUE).is_ok()
         && GroupFilter::new(job, group).reason_alone(node, 0).is_none()
 }
 

@@ -5,6 +5,19 @@
 use model::{Alloc, AllocId, Assigned, GroupAsk, Name, Node, Share, TaskGroup, VolumeType};
 use smallvec::SmallVec;
 
+/// The ids of claims that stand for no allocation.
+pub(crate) mod stand_ins {
+    use model::AllocId;
+
+    pub(crate) const QUEUE: AllocId = AllocId(u128::MAX);
+    pub(crate) const DATA: AllocId = AllocId(u128::MAX - 1);
+    pub(crate) const YIELDING_DATA: AllocId = AllocId(u128::MAX - 2);
+    /// The room that a plan leaves to instances that will grow.
+    pub(crate) const GROWTH: AllocId = AllocId(u128::MAX - 3);
+    /// The room that a plan has noted for a hold.
+    pub(crate) const NOTED: AllocId = AllocId(u128::MAX - 4);
+}
+
 /// The resources that one allocation holds, or would hold.
 #[derive(Debug, Clone, Copy)]
 pub struct Claim<'a> {

@@ -2,6 +2,7 @@
 //!
 //! Costs a walk over every table.
 
+use std::collections::BTreeSet;
 use std::fmt::Display;
 use std::sync::Arc;
 
@@ -11,7 +12,7 @@ use model::{Alloc, DeploymentId, Job, JobKey, Name, RootKeyState};
 use crate::State;
 use crate::alloc_index::AllocIndex;
 use crate::columns::NodeColumns;
-use crate::tables::{JobLinks, JobSummary, Orders, fails_in};
+use crate::tables::{JobLinks, JobSummary, Orders, fails_in, is_interrupted};
 
 /// Violations reported at most.
 const MAX_VIOLATIONS: usize = 100;
@@ -76,6 +77,9 @@ impl State {
             self.check_version(alloc, found);
         }
         found.require(self.failing_allocs == failing, "failing_allocs", "index differs from the allocations");
+        let interrupted = self.allocs().filter(|alloc| is_interrupted(alloc)).map(|alloc| &alloc.id);
+        let indexed: BTreeSet<_> = self.interrupted.values().flat_map(OrdMap::keys).collect();
+        found.require(interrupted.eq(indexed), "interrupted", "index differs from the allocations");
         let count = self.allocs.len();
         found.require(self.allocs_by_node.len() == count, "allocs_by_node", "has entries without allocation");
         found.require(self.allocs_by_eval.len() == count, "allocs_by_eval", "has entries without allocation");

@@ -20,6 +20,7 @@ pub mod codec;
 pub mod columns;
 mod excerpt;
 mod over_committed;
+pub mod reschedule;
 mod shared_metrics;
 mod snapshot;
 pub mod snapshot_format;

@@ -15,8 +15,8 @@ use crate::alloc_index::AllocIndex;
 use crate::apply::Restoring;
 use crate::columns::NodeColumns;
 use crate::tables::{
-    AclTables, CsiTable, DeviceDemand, JobLinks, JobRecord, JobSummary, NameKey, NamespaceUse, Orders,
-    Rebalance, Versions,
+    AclTables, CsiTable, DeviceDemand, Interrupted, JobLinks, JobRecord, JobSummary, NameKey, NamespaceUse,
+    Orders, Rebalance, Versions,
 };
 use crate::texts::Texts;
 
@@ -80,6 +80,7 @@ pub struct State {
     pub(crate) allocs_by_deployment: AllocIndex<DeploymentId>,
     /// Those of `allocs_by_deployment` that failed or were found unhealthy.
     pub(crate) failing_allocs: AllocIndex<DeploymentId>,
+    pub(crate) interrupted: Interrupted,
     pub(crate) deployments: OrdMap<DeploymentId, Arc<Deployment>>,
     pub(crate) services: OrdMap<AllocId, Arc<Vec<ServiceRegistration>>>,
     pub(crate) services_by_name: OrdSet<NameKey>,
@@ -188,6 +189,7 @@ impl State {
             submissions: OrdMap::new(),
             evals: OrdMap::new(),
             holding_evals: OrdSet::new(),
+            interrupted: Interrupted::new(),
             allocs: OrdMap::new(),
             allocs_by_node: AllocIndex::default(),
             allocs_by_eval: AllocIndex::default(),

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use control::accounting::Account;
-use control::queue::{queues, wanted};
+use control::queue::{held_room, queues, wanted};
 use model::{Name, Share};
 use state::State;
 use state::tables::Weighed;
@@ -47,7 +47,7 @@ pub(crate) fn of_queue(state: &State, all: &mut Gauges) {
     for waiting in queues(state, state.now).into_values().flatten() {
         count(&mut sums.entry(&waiting.job.namespace).or_default()[0], wanted(waiting.job, waiting.eval));
     }
-    for held in state.holds() {
+    for held in held_room(state) {
         for room in &held.hold.nodes {
             let amounts = [room.cpu_mhz, room.memory_mb, room.total_devices().millionths()];
             count(&mut sums.entry(&held.job.namespace).or_default()[1], amounts);

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use model::{Eval, Hold, JobKey, NodeId, Precedence};
-use scheduler::DispatchLimit;
+use scheduler::{DispatchLimit, usable_holds};
 use state::State;
 
 /// The most jobs that have holds on nodes for which they compete.
@@ -33,7 +33,7 @@ pub(super) struct Holders {
 
 impl Holders {
     pub(super) fn of(state: &State) -> Self {
-        let all = state.holds().map(|held| {
+        let all = usable_holds(state).map(|held| {
             let nodes = held.hold.nodes.iter().filter_map(|room| state.columns().node(room.node));
             let classes = nodes.map(|node| node.class).collect();
             Holder {
@@ -41,7 +41,7 @@ impl Holders {
                 precedence: held.precedence,
                 hold: Arc::clone(held.hold),
                 classes,
-                is_queued: held.is_queued,
+                is_queued: held.is_queued(),
             }
         });
         Self { all: all.collect(), sticky: state.config.queue().fair_share }
@@ -51,7 +51,12 @@ impl Holders {
     pub(super) fn are_of(&self, state: &State) -> bool {
         let known = self.all.iter().map(|holder| Arc::as_ptr(&holder.hold));
         self.sticky == state.config.queue().fair_share
-            && known.eq(state.holds().map(|held| Arc::as_ptr(held.hold)))
+            && known.eq(usable_holds(state).map(|held| Arc::as_ptr(held.hold)))
+    }
+
+    /// Whether room is held for a dispatched job that lacks a slot of its parent.
+    pub(super) fn some_lack_slots(&self, state: &State) -> bool {
+        self.all.iter().any(|holder| holder.is_queued && lacks_slot(state, &holder.job))
     }
 
     /// Returns the nodes on which others may get more under `next`.

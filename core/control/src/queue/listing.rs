@@ -8,9 +8,9 @@ use model::{
     Eval, EvalStatus, Hold, Job, JobKind, LimitKind, NodeId, Obstacle, Precedence, QuotaHold, QuotaUse,
     Timestamp, WaitReason,
 };
-use scheduler::{DependencyChecker, UnmetDependency};
+use scheduler::{DependencyChecker, JointHold, UnmetDependency, join_holds, usable_holds};
 use state::State;
-use state::tables::Weighed;
+use state::tables::{HoldPurpose, Weighed};
 
 use super::holders::{Holders, has_hold};
 use super::shares::{Capacity, float, sum, wanted};
@@ -125,6 +125,12 @@ pub fn dependents<'a>(state: &'a State, is_shown: &dyn Fn(&Job) -> bool) -> Vec<
     jobs.into_iter().filter_map(|job| Some(Dependent { awaited: awaited(job)?, job })).collect()
 }
 
+/// Returns all room that is held, each part once.
+#[must_use]
+pub fn held_room(state: &State) -> Vec<JointHold<'_>> {
+    join_holds(state, usable_holds(state).collect())
+}
+
 /// Every queue with its jobs, the next one first.
 #[must_use]
 pub fn queues(state: &State, now: Timestamp) -> BTreeMap<Awaited<'_>, Vec<Waiting<'_>>> {
@@ -147,13 +153,10 @@ pub fn queues(state: &State, now: Timestamp) -> BTreeMap<Awaited<'_>, Vec<Waitin
     });
 
     // A job that waits for the node with its data has a blocked evaluation too.
-    let restarting = state.holds().filter(|held| !held.is_queued && !held.guards_data).map(|held| Waiting {
-        job: held.job,
-        eval: held.eval,
-        precedence: held.precedence,
-        hold: Some(held.hold),
-        quota_hold: None,
-        reason: WaitReason::Reschedule,
+    let restarting = state.holds().filter_map(|held| {
+        let HoldPurpose::GangRestart(eval) = held.purpose else { return None };
+        let (job, precedence, hold) = (&**held.job, held.precedence, Some(&**held.hold));
+        Some(Waiting { job, eval, precedence, hold, quota_hold: None, reason: WaitReason::Reschedule })
     });
 
     // A system job may have an evaluation for each node.

@@ -107,7 +107,7 @@ impl Queue {
         self.quota_holds = quota_holds;
 
         let has_stale_hold = (opened.narrowed && !self.quota_holds.is_empty())
-            || state.holds().any(|held| held.is_queued && lacks_slot(state, &held.eval.job))
+            || self.holders.some_lack_slots(state)
             || state.quota_holds().any(|held| lacks_slot(state, &held.job.key()));
         if self.openings.advance(now, index, opened) || has_other_holds || has_stale_hold {
             self.lines.rewind();

@@ -25,7 +25,7 @@ mod openings;
 mod precedence;
 mod shares;
 
-pub use listing::{Awaited, Dependent, NamespaceShare, Waiting, dependents, queues, shares};
+pub use listing::{Awaited, Dependent, NamespaceShare, Waiting, dependents, held_room, queues, shares};
 pub use machine::{Blocked, Queue, Workers};
 pub use openings::Opened;
 pub use precedence::Judgement;

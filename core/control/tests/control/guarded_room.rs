@@ -120,7 +120,7 @@ fn release(farm: &mut Farm, mut job: Job) {
     job.task_groups[0].tasks[0].env.insert("V".to_owned(), "2".to_owned());
     farm.submit(job);
     farm.pass(Nanos::from_secs(5));
-    assert!(farm.cluster.state.holds().any(|held| held.guards_data));
+    assert!(farm.cluster.state.holds().any(|held| held.guards_data()));
 }
 
 #[test]
@@ -184,4 +184,25 @@ fn a_smaller_version_does_not_cost_a_waiting_job_its_hold() {
 
     farm.submit(gpu_job("late", 1, 1));
     farm.expect("db small", "large(1) late");
+}
+
+#[test]
+fn an_instance_that_starts_again_leaves_a_crashed_neighbour_its_card() {
+    let mut farm = Farm::new(&[2]);
+    let delayed = |id: &str, seconds| {
+        let mut job = Job { id: id.into(), ..database(1) };
+        job.task_groups[0].reschedule = testkit::job(id).task_groups[0].reschedule.clone();
+        job.task_groups[0].reschedule.get_or_insert_default().delay = Nanos::from_secs(seconds);
+        job
+    };
+    farm.submit(delayed("slow", 120));
+    farm.submit(delayed("quick", 10));
+    farm.submit(gpu_job("rival", 1, 1));
+    let both = [farm.live("slow"), farm.live("quick")].concat();
+    farm.end(&both, ClientStatus::Failed);
+
+    farm.pass(Nanos::from_secs(30));
+    assert_eq!(farm.running(), "quick");
+    farm.pass(Nanos::from_secs(120));
+    assert_eq!(farm.running(), "quick slow");
 }

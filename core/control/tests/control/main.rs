@@ -12,6 +12,7 @@ mod clocks;
 mod cluster;
 mod config;
 mod contention;
+mod crashed_instances;
 mod crowds;
 mod csi;
 mod cut_off;

@@ -60,7 +60,7 @@ pub enum Obstacle {
     },
     /// Another group of its gang does not fit.
     RestOfGang,
-    /// Room that it could use is held for a job that is ahead in the queue.
+    /// Room that it could use is held for a job that is ahead in the queue, or for an instance whose data is there.
     Hold,
     /// Jobs that are ahead in the queue get the free room first.
     Queue,
@@ -73,7 +73,9 @@ impl std::fmt::Display for Obstacle {
                 write!(f, "its gang needs room for {needed} members, and there is room for {fit}")
             }
             Self::RestOfGang => f.write_str("another group of its gang does not fit"),
-            Self::Hold => f.write_str("room is held for a job that is ahead in the queue"),
+            Self::Hold => f.write_str(
+                "room is held for a job ahead in the queue, or for an instance whose data is there",
+            ),
             Self::Queue => f.write_str("jobs that are ahead in the queue go first"),
         }
     }

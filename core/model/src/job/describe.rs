@@ -35,6 +35,12 @@ impl Job {
         JobKey::new(self.namespace.as_str(), self.id.as_str())
     }
 
+    /// Whether it has the same key as another.
+    #[must_use]
+    pub fn is_version_of(&self, other: &Self) -> bool {
+        (&self.id, &self.namespace) == (&other.id, &other.namespace)
+    }
+
     /// The scaling policies of its groups and their tasks.
     pub fn scaling_policies(&self) -> impl Iterator<Item = &Scaling> {
         self.task_groups.iter().flat_map(|group| {

@@ -9,9 +9,10 @@ use model::{
     RunState, TaskEventKind, TaskState,
 };
 use state::State;
+use state::reschedule::will_be_rescheduled;
 
 use crate::endings::{has_proof_of_success, main_tasks};
-use crate::reconcile::{GangRun, is_superseded, will_be_rescheduled};
+use crate::reconcile::{GangRun, is_superseded};
 
 /// The allocations of a group by the conditions that they meet.
 #[derive(Debug, Clone, Copy, Default)]

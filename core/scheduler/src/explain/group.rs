@@ -143,7 +143,7 @@ pub fn explain_group(snapshot: &Snapshot, question: &Question<'_>) -> Option<Gro
         nodes[row]
             .device_shortage
             .iter_mut()
-            .for_each(|text| text.push_str(", counting those held for a job ahead"));
+            .for_each(|text| text.push_str(", counting those held for another job"));
     }
     // An existing allocation is replaced without waiting.
     let dependencies = match question.without {
@@ -234,7 +234,8 @@ fn contested_hold(snapshot: &Snapshot, job: &Job) -> Vec<NodeId> {
     };
     let has_rival = || snapshot.evals().any(|eval| eval.status == EvalStatus::Blocked && is_rival(eval));
 
-    let own = snapshot.holds().filter(|held| held.job.key() == job.key() && has_rival());
+    let own =
+        snapshot.holds().filter(|held| held.job.is_version_of(job) && !held.guards_data() && has_rival());
     own.flat_map(|held| &held.hold.nodes).map(|room| room.node).collect()
 }
 

@@ -114,6 +114,9 @@ fn plan(
     if !job.stop {
         placer.respect_holds_and(spared, &job, options.now);
     }
+    if needs_nodes {
+        placer.respect_own_instances(&job);
+    }
     let mut writer = Writer {
         snapshot,
         job: &job,

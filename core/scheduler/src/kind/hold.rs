@@ -70,10 +70,10 @@ pub(super) fn hold_homes(
     const CAUSE: &str = "room on the node with its data";
 
     let Scope { snapshot, eval, job, now, .. } = *scope;
-    let in_force = || snapshot.holds().find(|held| held.guards_data && held.eval.job == eval.job);
+    let in_force = || snapshot.data_hold(&eval.job);
     // An evaluation that yields has looked at no node.
     let carried = (eval.role == Some(QueueRole::Yield)).then(in_force).flatten();
-    let nodes = carried.map_or(awaited, |held| held.hold.nodes.clone());
+    let nodes = carried.map_or(awaited, |(_, held)| held.nodes.clone());
     if nodes.is_empty() {
         return;
     }
@@ -90,7 +90,7 @@ pub(super) fn hold_homes(
     // A placement ends the hold of an earlier poll.
     let is_held = plan.placements.is_empty()
         && in_force()
-            .is_some_and(|held| held.eval.id != eval.id && held.eval.wait_until > now && **held.hold == hold);
+            .is_some_and(|(poll, held)| poll.id != eval.id && poll.wait_until > now && **held == hold);
     if now >= hold.expires(snapshot.config.queue().hold_limit) {
         followups.wait_for(snapshot, now, CAUSE);
         // It holds nothing, and tells the next poll since when.

@@ -3,12 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::{
-    Alloc, AllocId, AllocMetric, Deployment, GroupAsk, Job, JobKind, Name, NodeId, Outcome, TaskGroup,
-};
+use model::{Alloc, AllocMetric, Deployment, Job, JobKind, Name, NodeId, Outcome, TaskGroup};
 use state::State;
 
-use crate::assign::{has_room, pick};
+use crate::assign::{has_room, take_room};
 use crate::growth::needs_less;
 use crate::lazy_use::LazyUse;
 use crate::reconcile::{GroupOutcome, PendingPlacement, Scope};
@@ -70,13 +68,7 @@ fn makes_room(state: &State, node: NodeId, old: &[&Alloc], group: &TaskGroup) ->
     }
 
     old.iter().for_each(|alloc| used.remove(&Claim::of(alloc)));
-    (0..=old.len()).all(|index| {
-        let fits = has_room(node, &mut used.clone(), group);
-        let Ok(picked) = pick(node, &used, group, AllocId::NONE) else { return false };
-        let (ask, index) = (GroupAsk::of(group), u32::try_from(index).unwrap_or(u32::MAX));
-        used.add(&Claim { id: AllocId::NONE, ask, group: None, assigned: &picked.assigned, index });
-        fits
-    })
+    (0..=old.len()).all(|_| take_room(node, &mut used, group))
 }
 
 /// Has the instances that a shrinking group adds wait until the first that it has replaced is healthy. Until then they would take the

@@ -9,6 +9,7 @@ use super::writer::{Unplaced, Writer, request};
 use crate::gang::{
     GangFailure, GangPlacement, GangRequest, Member, place_gang, wait_for_ending_work, wait_for_homes,
 };
+use crate::place::Placer;
 use crate::reconcile::{GroupOutcome, PendingPlacement, Stop};
 
 /// Most tries in which instances count on the room of allocations that are replaced with them.
@@ -139,25 +140,15 @@ impl Writer<'_, '_> {
         &mut self,
         gang: &GangRequest<'_>,
     ) -> Result<GangPlacement, GangFailure> {
-        if let Some(failure) = wait_for_homes(self.placer, gang) {
+        let is_member = |alloc: &Alloc| {
             gang.members
                 .iter()
-                .for_each(|member| self.placer.keep_home(gang.job, member.group, &member.request));
-            return Err(failure);
-        }
-        if let Some(failure) = wait_for_ending_work(self.placer, gang) {
-            return Err(failure);
-        }
-        let (placed, failure) =
-            self.placer.firmly_first(|placer| place_gang(placer, gang), |(placed, _)| !placed.is_empty());
-        // Those beyond the required number join later.
-        for Member { group, request } in gang.members.iter().skip(placed.len()).filter(|_| !placed.is_empty())
-        {
-            if self.placer.awaits_home(gang.job, *group, request).is_some() {
-                self.placer.keep_home(gang.job, *group, request);
-            }
-        }
-        Ok((placed, failure))
+                .any(|member| member.request.takes_over(&gang.job.task_groups[member.group])(alloc))
+        };
+        let has_room = |tried: &Result<GangPlacement, _>| {
+            tried.as_ref().ok().is_none_or(|(placed, _)| !placed.is_empty())
+        };
+        self.placer.in_own_room(is_member, |placer| place_or_wait(placer, gang), has_room)
     }
 
     pub(super) fn place_at_home(&mut self, outcome: &GroupOutcome, place: &PendingPlacement) -> bool {
@@ -167,6 +158,25 @@ impl Writer<'_, '_> {
         self.record(outcome, place, placed);
         true
     }
+}
+
+fn place_or_wait(placer: &mut Placer<'_>, gang: &GangRequest<'_>) -> Result<GangPlacement, GangFailure> {
+    if let Some(failure) = wait_for_homes(placer, gang) {
+        gang.members.iter().for_each(|member| placer.keep_home(gang.job, member.group, &member.request));
+        return Err(failure);
+    }
+    if let Some(failure) = wait_for_ending_work(placer, gang) {
+        return Err(failure);
+    }
+    let (placed, failure) =
+        placer.firmly_first(|placer| place_gang(placer, gang), |(placed, _)| !placed.is_empty());
+    // Those beyond the required number join later.
+    for Member { group, request } in gang.members.iter().skip(placed.len()).filter(|_| !placed.is_empty()) {
+        if placer.awaits_home(gang.job, *group, request).is_some() {
+            placer.keep_home(gang.job, *group, request);
+        }
+    }
+    Ok((placed, failure))
 }
 
 fn has_disk(alloc: &Alloc) -> bool {

@@ -7,6 +7,7 @@ use model::{
     Alloc, AllocMetric, ClientStatus, DeploymentId, DesiredStatus, InPlaceUpdate, Job, NodeId, Obstacle,
     PlacementRare, RescheduleTracker, StopReason, TaskGroup,
 };
+use state::reschedule::next_tracker;
 use state::{Snapshot, State};
 
 use super::coming_growth::{Growth, SparedRoom};
@@ -14,7 +15,7 @@ use super::give_way::{gang_gives_way, group_gives_way};
 use crate::gang::{GangRequest, Member};
 use crate::place::{Placed, Placer, Request};
 use crate::plan_builder::{Extras, PlanBuilder};
-use crate::reconcile::{GangStart, GroupOutcome, PendingPlacement, Stop, next_tracker};
+use crate::reconcile::{GangStart, GroupOutcome, PendingPlacement, Stop};
 
 /// The failures after which a group is given up whose instances have volumes of their own, so that one does not speak for the next.
 const MAX_FAILURES: usize = 256;
@@ -63,6 +64,7 @@ impl<'a> Writer<'_, 'a> {
 
     /// Writes outcomes that are in the order of the job's groups.
     pub(super) fn write(&mut self, outcomes: &[GroupOutcome], growth: &Growth) {
+        growth.announce_revert(self.placer);
         outcomes.iter().for_each(|outcome| self.stop_and_update(outcome));
         let stopping: Vec<_> =
             outcomes.iter().flat_map(|outcome| self.stopping_predecessors(outcome)).collect();
@@ -269,8 +271,7 @@ impl<'a> Writer<'_, 'a> {
         {
             Ok(placed)
         } else {
-            let closed = self.spared.closed_to(place);
-            self.placer.keeping_free(&closed, |placer| placer.place(&place.job, at, &mut request))
+            self.placer.place(&place.job, at, &mut request)
         };
         if result.is_err() && place.canary && !surplus.is_empty() && !self.yields {
             result = self.place_instead_of(&std::mem::take(surplus), at, &mut request);
@@ -426,7 +427,9 @@ pub(super) fn gang_request<'a>(snapshot: &State, start: &'a GangStart) -> GangRe
 pub(super) fn request(snapshot: &State, job: &Job, group: usize, place: &PendingPlacement) -> Request {
     let previous = place.previous.as_deref();
     let preferred = snapshot.preferred_node(job, &job.task_groups[group], place.index, previous);
-    let mut request = Request { index: place.index, preferred, ..Request::default() };
+    let disk = preferred.filter(|_| !place.canary && job.task_groups[group].has_fixed_disk());
+    let mut request =
+        Request { index: place.index, is_canary: place.canary, preferred, disk, ..Request::default() };
     let Some(previous) = &place.previous else { return request };
     let mut penalty: BTreeSet<NodeId> = BTreeSet::new();
     if previous.client == ClientStatus::Failed {

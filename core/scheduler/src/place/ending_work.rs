@@ -89,7 +89,7 @@ impl Placer<'_> {
         let home = self.taken_home(job, group, request).filter(|_| can_hold)?;
         let is_exempt = self.holds.exempt(&job.task_groups[group].name, request.index);
         self.passing_holds(
-            |kept| is_exempt && !kept.guards_data,
+            |kept| is_exempt && !kept.guards_data(),
             |placer| placer.choose_beside(home, job, group, request.index),
         )
     }
@@ -151,7 +151,7 @@ impl Placer<'_> {
 }
 
 fn is_batch_of_others(alloc: &Alloc, job: &Job) -> bool {
-    alloc.job.kind().is_batch() && (&alloc.job.id, &alloc.job.namespace) != (&job.id, &job.namespace)
+    alloc.job.kind().is_batch() && !alloc.job.is_version_of(job)
 }
 
 fn began_together(one: &Alloc, other: &Alloc) -> bool {

@@ -14,7 +14,11 @@ impl Placer<'_> {
     /// Returns the metrics of an allocation that [`Self::try_place`] did not place.
     pub(crate) fn obstructed(&mut self, job: &Arc<Job>, group: usize, index: u32) -> Box<AllocMetric> {
         self.over_quota(&job.task_groups[group]).unwrap_or_else(|| {
-            let mut metric = self.failure(job, group, index);
+            let spared = self.spared_for_revert(job, group, index);
+            let mut metric = self.closing(spared.iter().copied(), |placer| placer.failure(job, group, index));
+            if !spared.is_empty() {
+                Arc::make_mut(&mut metric.pass).obstacle = Some(Obstacle::Hold);
+            }
             self.account_for_holds(job, group, index, &mut metric);
             Box::new(metric)
         })

@@ -4,12 +4,14 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use model::{Alloc, AllocMetric, Job, Lack, Obstacle, Timestamp};
+use state::tables::HoldPurpose;
 
 use super::placer::Placer;
 use super::preempt::Evicted;
 use super::request::Request;
 use super::tally::Verdict;
-use crate::held_room::{BindingHolds, Instances, KeptFree, too_slow_to_clear, yielding_room};
+use crate::held_room::{BindingHolds, Instances, too_slow_to_clear, usable_holds, yielding_room};
+use crate::kept_free::{Binding, KeptFree};
 
 /// The room that a plan leaves to jobs that are ahead in the queue.
 #[derive(Debug, Clone, Default)]
@@ -24,7 +26,12 @@ pub(super) struct Holds {
 
 impl Holds {
     fn some_yield(&self) -> bool {
-        self.rows.iter().any(|(_, kept)| kept.yields)
+        self.rows.iter().any(|(_, kept)| kept.yields())
+    }
+
+    /// Whether some of it is on a row, for instances whose data is there.
+    pub(super) fn guard(&self, row: usize) -> bool {
+        self.rows.iter().any(|(held, kept)| *held == row && kept.guards_data())
     }
 
     /// Whether an allocation may take room that the queue holds if there is no other, or if its data is there.
@@ -44,8 +51,8 @@ impl Placer<'_> {
         let snapshot = self.snapshot();
         self.quota.respect_holds(job, self.eval.priority, now);
         let binding = BindingHolds::of(snapshot, job, self.eval.priority, now);
-        let rows = binding.rooms().chain(further.rooms()).filter_map(|(room, guards_data)| {
-            Some((self.cluster.row(room.node)?, KeptFree::of(snapshot, room, guards_data)?))
+        let rows = binding.rooms().chain(further.rooms()).filter_map(|(room, binding)| {
+            Some((self.cluster.row(room.node)?, KeptFree::of(snapshot, room, binding)?))
         });
         let yielding = yielding_room(snapshot, job).into_iter();
         let rows: Vec<_> =
@@ -62,6 +69,47 @@ impl Placer<'_> {
         }
     }
 
+    /// Does the same for the room of the job's own interrupted instances, each until it is placed.
+    pub(crate) fn respect_own_instances(&mut self, job: &Job) {
+        let snapshot = self.snapshot();
+        let own = usable_holds(snapshot).filter(|held| held.job.is_version_of(job));
+        let rows: Vec<_> = own
+            .filter_map(|held| {
+                let HoldPurpose::Interrupted(alloc) = held.purpose else { return None };
+                let kept =
+                    KeptFree::of(snapshot, held.hold.on(alloc.node)?, Binding::Own(Arc::clone(alloc)))?;
+                Some((self.cluster.row(alloc.node)?, kept))
+            })
+            .collect();
+        if !rows.is_empty() {
+            self.holds.rows = self.holds.rows.iter().cloned().chain(rows).collect();
+            self.keep_free(true, |kept| matches!(kept.binding, Binding::Own(_)));
+        }
+    }
+
+    /// Gives interrupted instances their own room for an attempt to place them. It is held again unless that `has_succeeded`.
+    pub(crate) fn in_own_room<T>(
+        &mut self,
+        is_placed: impl Fn(&Alloc) -> bool,
+        attempt: impl FnOnce(&mut Self) -> T,
+        has_succeeded: impl FnOnce(&T) -> bool,
+    ) -> T {
+        let is_theirs = |kept: &KeptFree| matches!(&kept.binding, Binding::Own(alloc) if is_placed(alloc));
+        if !self.holds.rows.iter().any(|(_, kept)| is_theirs(kept)) {
+            return attempt(self);
+        }
+
+        self.keep_free(false, is_theirs);
+        let others = self.holds.rows.iter().filter(|(_, kept)| !is_theirs(kept)).cloned().collect();
+        let all = std::mem::replace(&mut self.holds.rows, others);
+        let result = attempt(self);
+        if !has_succeeded(&result) {
+            self.holds.rows = all;
+            self.keep_free(true, is_theirs);
+        }
+        result
+    }
+
     /// Leaves it to the nodes alone whether something fits.
     pub(crate) fn ignore_quota(&mut self) {
         self.quota.lift();
@@ -74,7 +122,7 @@ impl Placer<'_> {
 
     /// Returns those of them that the queue holds.
     pub(crate) fn rows_of_queue(&self) -> BTreeSet<usize> {
-        self.holds.rows.iter().filter(|(_, kept)| !kept.guards_data).map(|(row, _)| *row).collect()
+        self.holds.rows.iter().filter(|(_, kept)| !kept.guards_data()).map(|(row, _)| *row).collect()
     }
 
     /// Tries a placement as if the holds that yield to the job did not exist. Does not try if there are none, or the plan may not evict.
@@ -83,9 +131,9 @@ impl Placer<'_> {
             return None;
         }
         self.passing_holds(
-            |kept| kept.yields,
+            |kept| kept.yields(),
             |placer| {
-                let firm = placer.holds.rows.iter().filter(|(_, kept)| !kept.yields).cloned().collect();
+                let firm = placer.holds.rows.iter().filter(|(_, kept)| !kept.yields()).cloned().collect();
                 let all = std::mem::replace(&mut placer.holds.rows, firm);
                 let result = attempt(placer);
                 placer.holds.rows = all;
@@ -117,7 +165,7 @@ impl Placer<'_> {
         if !self.holds.exempt(group, request.index) {
             return counted_on.map(|(row, _)| *row).chain(self.holds.slow_rows.iter().copied()).collect();
         }
-        let guarded = counted_on.filter(|(_, kept)| kept.guards_data).map(|(row, _)| *row);
+        let guarded = counted_on.filter(|(_, kept)| kept.guards_data()).map(|(row, _)| *row);
         guarded.filter(|row| Some(self.cluster.id(*row)) != request.preferred).collect()
     }
 

@@ -7,19 +7,19 @@ use model::{
     TaskGroup,
 };
 use state::State;
+use state::tables::is_interrupted;
 
 use super::change::{Change, ChangeKind};
 use super::noted_room::prefer_hardware;
+use super::owed_room::Debt;
 use super::placer::{Placed, Placer};
 use super::request::Request;
 use super::tally::Verdict;
 use crate::assign::{Picked, has_room, pick};
 use crate::growth::is_replaced;
-use crate::held_room::held_hardware;
+use crate::kept_free::{KeptFree, held_hardware};
+use crate::usage::stand_ins::NOTED;
 use crate::usage::{Claim, NodeUse};
-
-/// The holder of what is noted for other instances. No allocation and no hold has this id.
-const NOTED: AllocId = AllocId(u128::MAX - 3);
 
 impl Placer<'_> {
     /// Places an allocation on its preferred node if that has room, and nowhere else.
@@ -30,13 +30,26 @@ impl Placer<'_> {
         request: &mut Request,
     ) -> Option<Placed> {
         let row = self.cluster.row(request.preferred?)?;
-        let is_exempt = self.holds.exempt(&job.task_groups[group].name, request.index);
-        let place = |placer: &mut Self| {
-            let is_open = placer.pass(job, group, request.index).0.verdict(row) == Verdict::Open;
-            if is_open { placer.try_place(job, group, request) } else { None }
+        let instance = Instance::of(job, group, request.index);
+        let is_exempt = self.holds.exempt(&instance.group.name, request.index);
+        let (takes_over, is_canary) = (request.takes_over(instance.group), request.is_canary);
+        let mut place = |placer: &mut Self, passes_guards: bool| {
+            let is_passed = |kept: &KeptFree| if kept.guards_data() { passes_guards } else { is_exempt };
+            placer.passing_holds(is_passed, |placer| {
+                let is_open = placer.pass(job, group, instance.index).0.verdict(row) == Verdict::Open;
+                if is_open { placer.try_place(job, group, request) } else { None }
+            })
         };
-        // Two that wait for one node must not keep each other out.
-        self.passing_holds(|kept| is_exempt || kept.guards_data, place)
+        // Beside the holds first, or it might get the cards and cores of a neighbour. But two that wait for one node must not keep
+        // each other out. A canary is one more.
+        let attempt = |placer: &mut Self| {
+            place(placer, false).or_else(|| {
+                let may_pass =
+                    placer.holds.guard(row) && !is_canary && placer.debt_in_way(instance, row).is_none();
+                if may_pass { place(placer, true) } else { None }
+            })
+        };
+        self.in_own_room(takes_over, attempt, Option::is_some)
     }
 
     /// Returns the failure of an instance that has to wait for the node with its data, which is full but about to have room.
@@ -137,7 +150,9 @@ impl Placer<'_> {
             prefer_hardware(&mut assigned, &last.assigned, &beside_noted);
         }
 
-        let leaving = state.allocs_on_node(node.id).filter(|alloc| !alloc.client_terminal());
+        let counts =
+            |alloc: &Alloc| !alloc.client_terminal() || (instance.has(alloc) && is_interrupted(alloc));
+        let leaving = state.allocs_on_node(node.id).filter(|alloc| counts(alloc));
         let leaving =
             leaving.filter(|alloc| is_stopping(alloc) || ending.contains(&alloc.id) || instance.has(alloc));
         self.noted.instances.insert((node.id, Name::from(instance.group.name.as_str()), instance.index));
@@ -155,13 +170,14 @@ impl Placer<'_> {
     }
 
     /// Returns the row of data that cannot move, if allocations there are stopping and the instance fits beside those that stay.
-    /// A plan in flight counts as such a change, since it may stop as much as it places.
+    /// A plan in flight counts as such a change, since it may stop as much as it places, and so does a revert that may not come.
     pub(crate) fn home_being_cleared(&self, job: &Job, group: usize, request: &Request) -> Option<usize> {
         let instance = Instance::of(job, group, request.index);
         let row = self.home(instance.group, request)?;
         let mut there = self.snapshot().allocs_on_node(self.cluster.id(row));
-        let changes =
-            self.reserved.contains(&row) || there.any(|alloc| !alloc.client_terminal() && is_stopping(alloc));
+        let changes = self.reserved.contains(&row)
+            || there.any(|alloc| !alloc.client_terminal() && is_stopping(alloc))
+            || self.debt_in_way(instance, row) == Some(Debt::Revert);
         (changes && instance.will_fit(self.snapshot(), self.cluster.node(row), &[])).then_some(row)
     }
 
@@ -185,7 +201,7 @@ impl<'j> Instance<'j> {
 
     /// Whether an allocation is one of its own, in any version.
     pub(super) fn has(self, alloc: &Alloc) -> bool {
-        alloc.index == self.index && *alloc.group == *self.group.name && alloc.job_key() == self.job.key()
+        alloc.index == self.index && *alloc.group == *self.group.name && alloc.job.is_version_of(self.job)
     }
 
     /// Whether it fits beside the [lasting use](Self::lasting_use) of a node.
@@ -194,7 +210,7 @@ impl<'j> Instance<'j> {
     }
 
     /// Returns the use of a node without it, what its version of the job replaces, and all that is stopping or `ending`.
-    fn lasting_use(self, state: &State, node: NodeId, ending: &[AllocId]) -> NodeUse {
+    pub(super) fn lasting_use(self, state: &State, node: NodeId, ending: &[AllocId]) -> NodeUse {
         let leaves = |alloc: &Alloc| {
             is_stopping(alloc)
                 || ending.contains(&alloc.id)

@@ -3,22 +3,19 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::{
-    Alloc, AllocId, Assigned, ClientStatus, DesiredStatus, GroupAsk, HeldRoom, Job, JobKind, NodeId, Plan,
-};
+use model::{Alloc, Assigned, ClientStatus, DesiredStatus, GroupAsk, HeldRoom, Job, JobKind, NodeId, Plan};
 use state::State;
+use state::reschedule::will_be_rescheduled;
 
 use super::home::Instance;
 use super::placer::{Placed, Placer};
 use super::request::Request;
 use crate::feasible::{GroupFilter, in_scope};
 use crate::growth::{canaries, changes_ports, is_dropped, is_replaced_in_steps, needs_less};
-use crate::reconcile::will_be_rescheduled;
+use crate::joint_room::{amounts_of, include, set_amounts, total};
+use crate::usage::stand_ins::GROWTH;
 use crate::usage::{Amounts, Claim};
 use crate::victims::may_evict;
-
-/// The holder of the room that instances will grow into. No allocation and no hold has this id.
-const GROWTH: AllocId = AllocId(u128::MAX - 2);
 
 impl Placer<'_> {
     /// Places an allocation that has no home in free room, and leaves `growth` to the instances that have their data on those nodes.
@@ -40,7 +37,7 @@ impl Placer<'_> {
     }
 
     /// Does something as if this much more was in use on some nodes.
-    pub(crate) fn keeping_free<T>(
+    pub(super) fn keeping_free<T>(
         &mut self,
         room: &BTreeMap<NodeId, GroupAsk>,
         action: impl FnOnce(&mut Self) -> T,
@@ -103,10 +100,8 @@ impl Placer<'_> {
             let kind = other.job.kind();
             kind == JobKind::System || may_evict(&state.config, kind, other.job.priority, job.priority)
         });
-        for (node, room) in noted {
-            let either =
-                self.noted.rooms.remove(&node).into_iter().fold(room, |one, other| widen(state, one, other));
-            self.noted.rooms.insert(node, either);
+        for room in noted.into_values() {
+            include(state, &mut self.noted.rooms, room);
         }
     }
 
@@ -189,43 +184,4 @@ fn crashed_services<'a>(
             && will_be_rescheduled(alloc)
             && state.job(&alloc.job_key()).is_some_and(|current| !current.stop)
     })
-}
-
-/// Returns the least room that includes each of two on the same node.
-fn widen(state: &State, mut one: HeldRoom, other: HeldRoom) -> HeldRoom {
-    // For either, what only the other awaits stays as it is.
-    let beside = |own: &HeldRoom, other: &HeldRoom| {
-        let staying = other.awaited.iter().filter(|id| !own.awaited.contains(id));
-        amounts_of(own).plus(total(staying.filter_map(|id| state.alloc(*id))))
-    };
-    let amounts = beside(&one, &other).most(beside(&other, &one));
-    set_amounts(&mut one, amounts);
-
-    one.allocs = one.allocs.max(other.allocs);
-    for (id, share) in other.devices {
-        let held = one.devices.entry(id).or_default();
-        *held = share.max(*held);
-    }
-    add_missing(&mut one.cores, other.cores);
-    add_missing(&mut one.ports, other.ports);
-    add_missing(&mut one.awaited, other.awaited);
-    one.awaited.sort_unstable();
-    one
-}
-
-fn add_missing<T: PartialEq>(list: &mut Vec<T>, mut further: Vec<T>) {
-    further.retain(|item| !list.contains(item));
-    list.append(&mut further);
-}
-
-fn total<'a>(allocs: impl Iterator<Item = &'a Arc<Alloc>>) -> Amounts {
-    allocs.fold(Amounts::default(), |sum, alloc| sum.plus(Claim::of(alloc).amounts()))
-}
-
-const fn amounts_of(room: &HeldRoom) -> Amounts {
-    Amounts { cpu_mhz: room.cpu_mhz, memory_mb: room.memory_mb, disk_mb: room.disk_mb, mbits: room.mbits }
-}
-
-const fn set_amounts(room: &mut HeldRoom, Amounts { cpu_mhz, memory_mb, disk_mb, mbits }: Amounts) {
-    (room.cpu_mhz, room.memory_mb, room.disk_mb, room.mbits) = (cpu_mhz, memory_mb, disk_mb, mbits);
 }

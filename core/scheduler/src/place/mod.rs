@@ -20,6 +20,7 @@ mod metrics;
 mod miss_groups;
 mod near_miss;
 mod noted_room;
+mod owed_room;
 mod picks;
 mod placer;
 mod preempt;

@@ -13,6 +13,7 @@ use super::change::{Change, ChangeKind, Log};
 use super::group_pass::{GroupPass, PassRules};
 use super::holds::Holds;
 use super::noted_room::NotedRoom;
+use super::owed_room::Revert;
 use super::preempt::{Evicted, PreemptingSelection};
 use super::request::Request;
 use super::select::{Detail, Selection};
@@ -78,6 +79,8 @@ pub(crate) struct Placer<'a> {
     pub(super) reserved: BTreeSet<usize>,
     /// The room that instances wait for on the nodes with their disks.
     pub(super) noted: NotedRoom,
+    /// Shared between copies of the plan until one places an instance with a disk.
+    pub(super) revert: Option<Arc<Revert>>,
     pub(super) eval: &'a Eval,
     seed: u64,
     placed: usize,
@@ -123,6 +126,7 @@ impl<'a> Placer<'a> {
             holds: Holds::default(),
             reserved: BTreeSet::new(),
             noted: NotedRoom::default(),
+            revert: None,
             eval,
             seed,
             placed: 0,
@@ -287,6 +291,20 @@ impl<'a> Placer<'a> {
         group: usize,
         request: &mut Request,
     ) -> Option<Placed> {
+        let takes_over = request.takes_over(&job.task_groups[group]);
+        self.in_own_room(
+            takes_over,
+            |placer| placer.place_unless_waiting(job, group, request),
+            Option::is_some,
+        )
+    }
+
+    fn place_unless_waiting(
+        &mut self,
+        job: &Arc<Job>,
+        group: usize,
+        request: &mut Request,
+    ) -> Option<Placed> {
         if self.quota.exceeded(&job.task_groups[group]).is_some()
             || self.awaits_home(job, group, request).is_some()
         {
@@ -294,15 +312,17 @@ impl<'a> Placer<'a> {
         }
 
         request.id = self.next_id();
-        self.place_or_evict(job, group, request)
-            .or_else(|| self.as_last_resort(|placer| placer.place_or_evict(job, group, request)))
+        let attempt = |placer: &mut Self| placer.place_or_evict(job, group, request);
+        self.sparing_revert(job, group, request, |placer| {
+            attempt(placer).or_else(|| placer.as_last_resort(attempt))
+        })
     }
 
     fn place_or_evict(&mut self, job: &Arc<Job>, group: usize, request: &Request) -> Option<Placed> {
         let mut placed = self.place_in_free_room(job, group, request);
         if placed.is_none() && self.holds.exempt(&job.task_groups[group].name, request.index) {
             placed = self.passing_holds(
-                |kept| !kept.guards_data,
+                |kept| !kept.guards_data(),
                 |placer| placer.place_in_free_room(job, group, request),
             );
         }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use model::{AllocId, NodeId};
+use model::{Alloc, AllocId, NodeId, TaskGroup};
 
 /// One allocation to place.
 #[derive(Debug, Clone, Default)]
@@ -11,8 +11,20 @@ pub(crate) struct Request {
     pub(crate) id: AllocId,
     /// Number in its name.
     pub(crate) index: u32,
+    /// Whether it runs beside the allocation that it is to replace.
+    pub(crate) is_canary: bool,
     /// Nodes on which earlier attempts failed.
     pub(crate) penalty: BTreeSet<NodeId>,
     /// Node that has its data, or to which a rebalance moves it; tried first.
     pub(crate) preferred: Option<NodeId>,
+    /// Node with the disk that it would lose on any other.
+    pub(crate) disk: Option<NodeId>,
+}
+
+impl Request {
+    /// Returns a test for whether it takes over from an allocation of its job that has ended. Only a volume ties a canary to that node.
+    pub(crate) fn takes_over<'g>(&self, group: &'g TaskGroup) -> impl Fn(&Alloc) -> bool + use<'g> {
+        let (index, is_heir) = (self.index, !self.is_canary || group.sticky_volumes().next().is_some());
+        move |alloc| is_heir && alloc.index == index && *alloc.group == *group.name
+    }
 }

@@ -15,8 +15,8 @@ use model::{
     Alloc, ClientStatus, DesiredStatus, GangGroups, Job, RescheduleEvent, StopReason, TaskGroup,
     needs_replacement,
 };
+use state::reschedule::will_be_rescheduled;
 
-use super::delay::will_be_rescheduled;
 use super::followup::Followups;
 use super::gang_run::{GangRun, is_lost};
 use super::group::{deployment_state, note_later};

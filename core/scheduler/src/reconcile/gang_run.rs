@@ -7,8 +7,8 @@ use std::sync::Arc;
 
 use model::{Alloc, AllocId, ClientStatus, DesiredStatus, GangGroups, Job};
 use state::State;
+use state::reschedule::{ended_at, will_be_rescheduled};
 
-use super::delay::{ended_at, will_be_rescheduled};
 use super::taint::{Taint, taint};
 
 pub(crate) struct GangRun<'a> {

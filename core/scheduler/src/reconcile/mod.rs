@@ -4,7 +4,6 @@
 
 mod canary;
 mod cut_off;
-mod delay;
 mod deployments;
 mod disconnect;
 mod doubles;
@@ -27,7 +26,6 @@ mod taint;
 mod verdicts;
 
 pub(crate) use cut_off::{accept_late_results, await_own_stops, follow_own_stops, record_shortenings};
-pub(crate) use delay::{next_tracker, will_be_rescheduled};
 pub(crate) use deployments::{Deployments, awaits_group, describe, is_auto_revert, is_joining, join, settle};
 pub(crate) use disconnect::{follow_lost_after, follow_new_rules, is_superseded};
 pub(crate) use followup::Followups;

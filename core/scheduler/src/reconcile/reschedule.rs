@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use model::{Alloc, ClientStatus, DesiredStatus, EvalTrigger, Nanos, Timestamp};
+use state::reschedule::{ended_at, next_move};
 
-use super::delay::{ended_at, next_move};
 use super::disconnect::{has_finished_itself, is_unreplaced};
 use super::scope::Scope;
 use super::taint::gets_replacement;

@@ -16,7 +16,8 @@ use self::prefetch::{AHEAD, prefetch};
 use crate::cluster::{asks_exclusive, asks_own_volume};
 use crate::evicted_gangs::evict_whole_gangs;
 use crate::feasible::{DistinctHosts, DistinctProperty, GroupFilter, Mounts, in_scope};
-use crate::held_room::{BindingHolds, KeptFree};
+use crate::held_room::BindingHolds;
+use crate::kept_free::{KeptFree, beside, has_hardware};
 use crate::lazy_use::LazyUse;
 use crate::quota::QuotaLedger;
 use crate::shared_ports::SharedPorts;
@@ -430,9 +431,9 @@ impl<'a> Verifier<'a> {
             for one in incoming.get(&id).into_iter().flatten() {
                 used.known.add(&one.claim());
             }
-            for kept in holds.on(id).filter_map(|(room, guards_data)| KeptFree::of(state, room, guards_data))
-            {
-                used.known.add(&kept.claim());
+            for (room, binding) in holds.on(id) {
+                let room = if has_hardware(room) { &beside(room, used.all(state)) } else { room };
+                KeptFree::of(state, room, binding).iter().for_each(|kept| used.known.add(&kept.claim()));
             }
             used
         })

@@ -1,11 +1,24 @@
-//! Holds: the room that blocked or delayed evaluations keep from jobs behind them in the queue.
+//! Holds: the room that is kept for waiting jobs from those behind them in the queue.
 
 use std::sync::Arc;
 
-use model::{Eval, EvalStatus, HeldRoom, Hold, Job, Precedence, QuotaHold, QuotaUse};
+use model::{Alloc, Eval, EvalStatus, HeldRoom, Hold, Job, JobKey, Precedence, QuotaHold, QuotaUse};
 
 use crate::State;
 use crate::columns::Room;
+
+/// The reason why room is held.
+#[derive(Debug, Clone, Copy)]
+pub enum HoldPurpose<'a> {
+    /// A job waits in the queue.
+    Queue,
+    /// A failed gang starts again with this evaluation.
+    GangRestart(&'a Eval),
+    /// Instances wait for room at their data, or may need more of it. This poll looks again.
+    Data(&'a Eval),
+    /// The instance of this allocation will start again at its data.
+    Interrupted(&'a Arc<Alloc>),
+}
 
 /// A hold that is in force.
 #[derive(Debug, Clone, Copy)]
@@ -16,12 +29,22 @@ pub struct ActiveHold<'a> {
     pub precedence: Precedence,
     /// The room.
     pub hold: &'a Arc<Hold>,
-    /// The evaluation that has it.
-    pub eval: &'a Eval,
-    /// False for a gang that keeps its room until it is rescheduled.
-    pub is_queued: bool,
-    /// Whether it is for an instance that waits for the node with its data.
-    pub guards_data: bool,
+    /// What it is for.
+    pub purpose: HoldPurpose<'a>,
+}
+
+impl ActiveHold<'_> {
+    /// Whether its job waits in the queue for it.
+    #[must_use]
+    pub const fn is_queued(&self) -> bool {
+        matches!(self.purpose, HoldPurpose::Queue)
+    }
+
+    /// Whether it is for instances whose data is on its nodes.
+    #[must_use]
+    pub const fn guards_data(&self) -> bool {
+        matches!(self.purpose, HoldPurpose::Data(_) | HoldPurpose::Interrupted(_))
+    }
 }
 
 /// A hold on a quota that is in force.
@@ -56,30 +79,38 @@ impl State {
         })
     }
 
-    /// Returns the holds that are in force. One for an earlier version of its job is not.
-    ///
-    /// That of a poll guards data instead. It lasts as long as its job waits, whatever the version and the settings of the queue.
+    /// Returns the holds that are in force. One for an earlier version of its job is not, unless it guards data: that lasts as long as
+    /// its instances wait, whatever the version and the settings of the queue.
     pub fn holds(&self) -> impl Iterator<Item = ActiveHold<'_>> {
-        self.holding_evals.iter().filter_map(|id| {
-            let eval = self.eval(*id)?;
-            let (job, hold) =
-                (self.job(&eval.job)?, eval.hold.as_ref().filter(|hold| !hold.nodes.is_empty())?);
-            let guards_data = eval.is_poll() && eval.status != EvalStatus::Blocked;
-            let (is_in_force, precedence) = if guards_data {
-                (self.still_waits(eval, hold), Precedence::FIRST)
-            } else {
-                let is_current = hold.job_modify_index == job.job_modify_index;
-                (is_current && self.config.queue().holds, Precedence::of(job, eval.priority))
-            };
-            (is_in_force && !job.stop).then_some(ActiveHold {
-                job,
-                precedence,
-                hold,
-                eval,
-                is_queued: eval.status == EvalStatus::Blocked,
-                guards_data,
-            })
+        let of_evals = self.holding_evals.iter().filter_map(|id| self.hold_of(self.eval(*id)?));
+        of_evals.chain(self.holds_of_interrupted())
+    }
+
+    /// Returns the poll of a job whose hold is in force, and that hold.
+    #[must_use]
+    pub fn data_hold(&self, job: &JobKey) -> Option<(&Eval, &Arc<Hold>)> {
+        self.open_evals_of_job(job).filter_map(|eval| self.hold_of(eval)).find_map(|held| {
+            match held.purpose {
+                HoldPurpose::Data(poll) => Some((poll, held.hold)),
+                HoldPurpose::Queue | HoldPurpose::GangRestart(_) | HoldPurpose::Interrupted(_) => None,
+            }
         })
+    }
+
+    fn hold_of<'a>(&'a self, eval: &'a Eval) -> Option<ActiveHold<'a>> {
+        let hold = eval.hold.as_ref().filter(|hold| !hold.nodes.is_empty())?;
+        let job = self.job(&eval.job).filter(|job| !job.stop)?;
+        let purpose = if eval.status == EvalStatus::Blocked {
+            HoldPurpose::Queue
+        } else if eval.is_poll() {
+            let held =
+                ActiveHold { job, precedence: Precedence::FIRST, hold, purpose: HoldPurpose::Data(eval) };
+            return self.still_waits(eval, hold).then_some(held);
+        } else {
+            HoldPurpose::GangRestart(eval)
+        };
+        let is_in_force = hold.job_modify_index == job.job_modify_index && self.config.queue().holds;
+        is_in_force.then(|| ActiveHold { job, precedence: Precedence::of(job, eval.priority), hold, purpose })
     }
 
     /// Whether the wait that a poll holds room for goes on, and no later poll has taken it over.

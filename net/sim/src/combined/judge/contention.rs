@@ -1,9 +1,9 @@
 //! Under contention, only far less important work is evicted, nothing starts in its room before it has ended, and no job takes quota
-//! that is held for one ahead (`help queue`).
+//! that is held for one ahead, or the room of a failed instance beside its disk (`help queue`).
 
-use model::{Alloc, ClientStatus, DesiredStatus, Job};
+use model::{Alloc, AllocId, ClientStatus, DesiredStatus, Job, JobKind, TaskGroup};
 use state::columns::Room;
-use state::{Change, Command};
+use state::{Change, Command, State};
 
 use super::{Scene, Verdict};
 use crate::combined::servers::{Commit, Decision};
@@ -69,6 +69,60 @@ pub(super) fn check_quota_order(commit: &Commit) -> Verdict {
         }
     }
     Ok(())
+}
+
+/// Only batch work is judged that has no data of its own and could not evict the instance.
+pub(super) fn check_room_of_failed(commit: &Commit) -> Verdict {
+    let Commit { before, after, command: Command::ApplyPlans(_), .. } = commit else { return Ok(()) };
+    let started = commit.applied.changes.iter().filter_map(|change| match change {
+        Change::Alloc { alloc, .. } if alloc.create_index == after.index => Some(alloc),
+        _ => None,
+    });
+    let is_plain = |alloc: &Alloc| {
+        alloc.job.kind().is_batch() && !alloc.task_group().is_some_and(TaskGroup::may_have_home)
+    };
+    for passer in started.filter(|alloc| is_plain(alloc)) {
+        let failed = before.allocs_on_node(passer.node).find(|alloc| {
+            passer.job.priority - alloc.job.priority < GAP
+                && [before, after].iter().all(|state| awaits_reschedule(state, alloc.id))
+        });
+        let Some((failed, node)) = failed.zip(after.node(passer.node)) else { continue };
+
+        // What the plan evicts was not free.
+        let mut there = after.allocs_on_node(node.id);
+        let evicts =
+            there.any(|alloc| alloc.desired.is_terminal() && alloc.alloc_modify_index == after.index);
+        let wanted = after.allocs_on_node(node.id).filter(|alloc| !alloc.is_terminal()).chain([failed]);
+        let used = wanted.fold(Room::default(), |sum, alloc| sum.plus(&Room::of_alloc(alloc)));
+        if used.cpu_mhz > Room::of_node(node).cpu_mhz && !evicts {
+            return Err(format!("{} takes the room of {}, which has failed", passer.name(), failed.name()));
+        }
+    }
+    Ok(())
+}
+
+/// Whether an allocation is the last of a service's instance with a disk that cannot move, has failed, and is always rescheduled.
+fn awaits_reschedule(state: &State, id: AllocId) -> bool {
+    let Some(alloc) = state.alloc(id).filter(|alloc| alloc.job.kind() == JobKind::Service) else {
+        return false;
+    };
+    let key = alloc.job_key();
+    let group = &alloc.job.task_groups[0];
+    let is_current =
+        |job: &Job| (job.create_index, job.version) == (alloc.job.create_index, alloc.job.version);
+    let is_rival = |other: &Alloc| {
+        other.id != id
+            && other.index == alloc.index
+            && (other.create_index > alloc.create_index || !other.is_terminal())
+    };
+    (alloc.client, alloc.desired) == (ClientStatus::Failed, DesiredStatus::Run)
+        && group.has_fixed_disk()
+        && group.gang.is_none()
+        && group.reschedule.as_ref().is_some_and(|policy| policy.unlimited)
+        && !alloc.is_canary()
+        && state.now.since(alloc.modify_time) < state.config.queue().hold_limit
+        && state.job(&key).is_some_and(|job| is_current(job) && !job.stop)
+        && !state.allocs_of_job(&key).any(|other| is_rival(other))
 }
 
 /// Services that are up pass a hold, so only batch work is judged.

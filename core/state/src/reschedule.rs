@@ -3,20 +3,24 @@
 use model::{
     Alloc, ClientStatus, DelayFunction, Nanos, Reschedule, RescheduleEvent, RescheduleTracker, Timestamp,
 };
-use state::availability::was_unknown;
+
+use crate::availability::was_unknown;
 
 /// Earlier moves kept where attempts are not limited.
 const KEPT_EVENTS: usize = 5;
 
 /// The time at which an allocation may move, and whether it is eligible.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct NextMove {
-    pub(crate) at: Timestamp,
-    pub(crate) eligible: bool,
+pub struct NextMove {
+    /// The end of its delay.
+    pub at: Timestamp,
+    /// Whether it has an attempt left.
+    pub eligible: bool,
 }
 
 /// Returns the time at which its client fell silent, if it still is; else when its tasks ended; else when it last changed.
-pub(crate) fn ended_at(alloc: &Alloc) -> Timestamp {
+#[must_use]
+pub fn ended_at(alloc: &Alloc) -> Timestamp {
     if let Some(silent) = was_unknown(alloc).filter(|_| alloc.client == ClientStatus::Unknown) {
         return silent.time;
     }
@@ -33,7 +37,8 @@ fn events(alloc: &Alloc) -> &[RescheduleEvent] {
 }
 
 /// Computes the next move of an allocation that failed at `failed`.
-pub(crate) fn next_move(alloc: &Alloc, failed: Timestamp) -> NextMove {
+#[must_use]
+pub fn next_move(alloc: &Alloc, failed: Timestamp) -> NextMove {
     let Some(policy) = policy(alloc) else { return NextMove { at: failed, eligible: false } };
     let attempts = usize::try_from(policy.attempts).unwrap_or(0);
     let recent = events(alloc).iter().filter(|event| failed.since(event.time) < policy.interval).count();
@@ -42,7 +47,8 @@ pub(crate) fn next_move(alloc: &Alloc, failed: Timestamp) -> NextMove {
 }
 
 /// Whether a failed allocation has an attempt left, or was given one by an operator.
-pub(crate) fn will_be_rescheduled(alloc: &Alloc) -> bool {
+#[must_use]
+pub fn will_be_rescheduled(alloc: &Alloc) -> bool {
     alloc.transition().force_reschedule == Some(true) || next_move(alloc, ended_at(alloc)).eligible
 }
 
@@ -69,7 +75,8 @@ fn next_delay(policy: &Reschedule, alloc: &Alloc) -> Nanos {
 }
 
 /// The history of the allocation that replaces `alloc`.
-pub(crate) fn next_tracker(alloc: &Alloc, now: Timestamp) -> RescheduleTracker {
+#[must_use]
+pub fn next_tracker(alloc: &Alloc, now: Timestamp) -> RescheduleTracker {
     let (interval, limited, delay) = policy(alloc).map_or((Nanos::ZERO, false, Nanos::ZERO), |policy| {
         (policy.interval, policy.attempts > 0, next_delay(policy, alloc))
     });
