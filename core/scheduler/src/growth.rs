@@ -6,6 +6,7 @@ use std::sync::Arc;
 use model::{Alloc, Deployment, GroupAsk, Job, JobKind, NodeId, TaskGroup, needs_replacement};
 use state::State;
 use state::storage::unclaimed_disks;
+use state::tables::is_tied_to_node;
 
 use crate::reconcile::is_auto_revert;
 
@@ -59,10 +60,19 @@ pub(crate) fn revert_target<'a>(
 
 /// Returns the allocations with disks that `job` needs and cannot move, also those that have ended, by index.
 pub(crate) fn disk_holders(state: &State, job: &Job) -> Vec<Arc<Alloc>> {
+    holders(state, job, TaskGroup::has_fixed_disk)
+}
+
+/// The same with those that have sticky host volumes.
+pub(crate) fn data_holders(state: &State, job: &Job) -> Vec<Arc<Alloc>> {
+    holders(state, job, is_tied_to_node)
+}
+
+fn holders(state: &State, job: &Job, has_data: fn(&TaskGroup) -> bool) -> Vec<Arc<Alloc>> {
     let key = job.key();
     let is_needed = |alloc: &&Arc<Alloc>| {
         let group = job.group(&alloc.group);
-        group.is_some_and(|group| group.has_fixed_disk() && i64::from(alloc.index) < group.count)
+        group.is_some_and(|group| has_data(group) && i64::from(alloc.index) < group.count)
     };
     let allocs = || state.allocs_of_job(&key).filter(is_needed);
     let live = allocs().filter(|alloc| !alloc.is_terminal() && !alloc.is_canary());

@@ -146,12 +146,12 @@ pub(crate) fn yields_to(state: &State, job: &Job, held: &ActiveHold<'_>) -> bool
 }
 
 /// Returns the free room of the holds that yield to a job. No plan is refused for taking it.
-pub(crate) fn yielding_room(state: &State, job: &Job) -> Vec<(NodeId, KeptFree)> {
+pub(crate) fn yielding_room(state: &State, job: &Job, binding: &Binding) -> Vec<(NodeId, KeptFree)> {
     let holds =
         usable_holds(state).filter(|held| job.kind() != JobKind::System && yields_to(state, job, held));
     let holds = join_holds(state, holds.collect());
     let rooms = holds.iter().flat_map(|held| &held.hold.nodes);
-    rooms.filter_map(|room| Some((room.node, KeptFree::of(state, room, Binding::YieldingData)?))).collect()
+    rooms.filter_map(|room| Some((room.node, KeptFree::of(state, room, binding.clone())?))).collect()
 }
 
 /// Returns the held nodes on which a job that backfills would end too late if it had to wait for a victim's `shutdown_delay`.

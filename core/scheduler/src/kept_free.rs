@@ -7,9 +7,10 @@ use std::sync::Arc;
 
 use model::{
     Alloc, AllocId, Assigned, AssignedDevice, AssignedPort, AssignedTask, Exclusive, GroupAsk, HeldRoom,
-    Name, Share, TaskGroup,
+    Name, Share,
 };
 use state::State;
+use state::tables::is_tied_to_node;
 
 use crate::lazy_use::LazyUse;
 use crate::usage::{Amounts, Claim, NodeUse, stand_ins};
@@ -61,15 +62,15 @@ impl KeptFree {
         );
 
         let is_short = Amounts { cpu_mhz, memory_mb, disk_mb, mbits }.minus(free) != Amounts::default();
-        let keeps_disk = |alloc: &Alloc| {
+        let keeps_data = |alloc: &Alloc| {
             !alloc.desired.is_terminal()
                 && !alloc.job.kind().is_batch()
-                && alloc.task_group().is_some_and(TaskGroup::has_fixed_disk)
+                && alloc.task_group().is_some_and(is_tied_to_node)
         };
         let mut awaited = room.awaited.iter().filter_map(|id| state.alloc(*id));
         let counts_on_victims = matches!(binding, Binding::Queue)
             || is_short
-            || awaited.any(|alloc| !alloc.client_terminal() && !keeps_disk(alloc));
+            || awaited.any(|alloc| !alloc.client_terminal() && !keeps_data(alloc));
         Some(Self { binding, counts_on_victims, ask, assigned })
     }
 

@@ -6,7 +6,7 @@ use model::{Alloc, Gang, Job, Nanos, QueueConfig, Reschedule, SchedulerConfig};
 use state::Command;
 use testkit::node_id;
 
-use crate::farm::pinned;
+use crate::farm::{pinned, with_cpu};
 use crate::resizes::{add_rival, application, databases, sized, submit};
 use crate::returns::{BOTH, play};
 use crate::reverts::{as_gang, cache, database, fail, idle, let_services_evict, reverting, rivals, start};
@@ -181,6 +181,20 @@ fn work_that_may_evict_the_instance_takes_it_if_it_finds_no_other() {
         ["first", "second"].map(|job| live_of(&twins, job)[0].node),
         BOTH.map(|node| node_id(3 - node))
     );
+}
+
+#[test]
+fn such_work_takes_the_room_of_a_job_in_the_queue_first() {
+    let mut twins = crashed(database((1, 3_600)));
+    let_services_evict(&mut twins);
+    let batch = |id, mhz| with_cpu(pinned(testkit::batch_job(id), 2), mhz);
+    register(&mut twins.cluster, batch("small", 500), 9_001);
+    register(&mut twins.cluster, batch("large", 3_800), 9_002);
+    idle(&mut twins);
+    assert!(twins.cluster.state.holds().any(|held| held.job.id == "large"));
+
+    register(&mut twins.cluster, Job { priority: 90, ..sized("urgent", (1, 3_000)) }, 9_003);
+    assert_eq!(live_of(&twins, "urgent")[0].node, node_id(2));
 }
 
 #[test]

@@ -5,7 +5,10 @@ use model::{Job, Nanos, VolumeRequest};
 use state::Command;
 use state::apply::VolumeCommand;
 
-use crate::servers::counted;
+use crate::farm::with_cpu;
+use crate::resizes::submit;
+use crate::reverts::{fail, reverting};
+use crate::servers::{counted, register};
 use crate::twins::Twins;
 
 fn database(count: i64) -> Job {
@@ -113,4 +116,43 @@ fn an_instance_that_is_down_when_its_volume_becomes_sticky_keeps_it() {
     twins.cluster.pass(Nanos::from_mins(1));
     twins.drain(homes[0].1, false);
     assert_eq!(twins.homes(), homes);
+}
+
+/// Runs a database of 3,600 MHz on the only node, with batch work that waits for more than is left there.
+fn with_backlog(job: Job) -> Twins {
+    let mut twins = Twins::run(1, with_cpu(job, 3_600));
+    twins.cluster.pass(Nanos::from_secs(5));
+    register(&mut twins.cluster, with_cpu(testkit::batch_job("backlog"), 2_000), 9_000);
+    twins
+}
+
+fn running(twins: &Twins) -> Vec<(String, u64)> {
+    twins.live().iter().map(|alloc| (alloc.job.id.clone(), alloc.job.version)).collect()
+}
+
+#[test]
+fn a_crashed_instance_keeps_its_room_while_its_volume_exists() {
+    let mut twins = with_backlog(database(1));
+    twins.end(&twins.live()[0], true);
+    assert_eq!(running(&twins), []);
+
+    twins
+        .cluster
+        .commit(Command::Volume(VolumeCommand::Delete { namespace: "default".into(), id: "data-0".into() }));
+    twins.cluster.pass(Nanos::from_secs(1));
+    assert_eq!(running(&twins), [("backlog".to_owned(), 0)]);
+}
+
+#[test]
+fn a_revert_finds_the_room_that_a_smaller_version_has_freed() {
+    let mut twins = with_backlog(reverting(database(1)));
+    let old = twins.live().remove(0);
+    submit(&mut twins, with_cpu(reverting(database(1)), 1_000));
+    twins.end(&old, false);
+    twins.cluster.pass(Nanos::from_secs(5));
+
+    fail(&mut twins).expect("it is active");
+    twins.obey();
+    twins.cluster.pass(Nanos::from_secs(5));
+    assert_eq!(running(&twins), [("db".to_owned(), 2)]);
 }

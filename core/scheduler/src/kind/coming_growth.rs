@@ -1,4 +1,5 @@
 //! The room that instances will need beside their sticky disks: to grow later in a rollout, or if `auto_revert` takes that back.
+//! The latter is kept beside sticky host volumes too.
 //!
 //! That room is held against other jobs. The job's other groups may need it meanwhile: they take that of the rollout only as a last
 //! resort, and that of a revert freely, since the revert takes them back too.
@@ -6,9 +7,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::{Alloc, Deployment, GroupAsk, Job, NodeId, Plan, TaskGroup, needs_replacement};
+use model::{Alloc, Deployment, GroupAsk, Job, NodeId, Plan, needs_replacement};
+use state::tables::is_tied_to_node;
 
-use crate::growth::{changes_ports, disk_holders, has_mixed_groups, revert_target, will_grow};
+use crate::growth::{
+    changes_ports, data_holders, disk_holders, has_mixed_groups, is_larger, revert_target, will_grow,
+};
 use crate::place::Placer;
 use crate::reconcile::Scope;
 
@@ -38,8 +42,7 @@ impl Growth {
     /// Finds none after a deployment has failed, nor in groups that wait for a dependency.
     pub(super) fn of(scope: &Scope<'_>, active: Option<&Deployment>) -> Self {
         let Scope { snapshot, job, .. } = *scope;
-        if scope.batch || job.stop || scope.failed() || !job.task_groups.iter().any(TaskGroup::has_fixed_disk)
-        {
+        if scope.batch || job.stop || scope.failed() || !job.task_groups.iter().any(is_tied_to_node) {
             return Self::default();
         }
 
@@ -115,12 +118,12 @@ fn revert(scope: &Scope<'_>, stable: &Job) -> Option<(Arc<Job>, Vec<Arc<Alloc>>)
     let has_left = |alloc: &Alloc| {
         alloc.job.version != stable.version && needs_replacement(&alloc.job, stable, &alloc.group)
     };
-    let mut allocs = disk_holders(scope.snapshot, stable);
+    let mut allocs = data_holders(scope.snapshot, stable);
     allocs.retain(|alloc| changed.contains(&*alloc.group) || has_left(alloc));
 
     // If there are too many: those that have freed room, those on trial, those that are next, and the healthy ones last.
     allocs.sort_by_cached_key(|alloc| {
-        let has_room = !alloc.is_terminal() && !will_grow(stable, alloc);
+        let has_room = !alloc.is_terminal() && !is_larger(stable, alloc);
         (has_room, has_left(alloc) && alloc.verdict() == Some(true), !has_left(alloc))
     });
     allocs.truncate(MAX_REVERTED);

@@ -46,7 +46,7 @@ impl Placer<'_> {
         self.respect_holds_and(&BindingHolds::default(), job, now);
     }
 
-    /// Like [`Self::respect_holds`], with some that the job could pass.
+    /// Like [`Self::respect_holds`], with some that the job could pass. Those that yield to it are then no last resort: the others come first.
     pub(crate) fn respect_holds_and(&mut self, further: &BindingHolds, job: &Job, now: Timestamp) {
         let snapshot = self.snapshot();
         self.quota.respect_holds(job, self.eval.priority, now);
@@ -54,7 +54,8 @@ impl Placer<'_> {
         let rows = binding.rooms().chain(further.rooms()).filter_map(|(room, binding)| {
             Some((self.cluster.row(room.node)?, KeptFree::of(snapshot, room, binding)?))
         });
-        let yielding = yielding_room(snapshot, job).into_iter();
+        let yields = if further.is_empty() { Binding::YieldingData } else { Binding::Data };
+        let yielding = yielding_room(snapshot, job, &yields).into_iter();
         let rows: Vec<_> =
             rows.chain(yielding.filter_map(|(node, kept)| Some((self.cluster.row(node)?, kept)))).collect();
         let slow = too_slow_to_clear(snapshot, job, self.eval.priority, now);

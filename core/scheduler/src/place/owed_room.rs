@@ -15,7 +15,7 @@ use super::placer::{Placed, Placer};
 use super::request::Request;
 use super::tally::Verdict;
 use crate::assign::take_room;
-use crate::growth::{disk_holders, is_dropped, is_larger, is_replaced, revert_target};
+use crate::growth::{data_holders, is_dropped, is_larger, is_replaced, revert_target};
 use crate::held_room::{usable_holds, yields_to};
 use crate::reconcile::is_auto_revert;
 use crate::usage::NodeUse;
@@ -206,7 +206,7 @@ impl Placer<'_> {
 fn owed_to_revert<'a>(state: &'a State, job: &Job, node: NodeId) -> Owed<'a> {
     let active = state.latest_deployment(&job.key()).filter(|latest| latest.status.is_active());
     let Some(stable) = revert_target(state, job, active.map(AsRef::as_ref)) else { return Owed::new() };
-    let holders = disk_holders(state, stable).into_iter().filter(|alloc| alloc.node == node);
+    let holders = data_holders(state, stable).into_iter().filter(|alloc| alloc.node == node);
     holders.filter_map(|alloc| Some((alloc.id, stable.group(&alloc.group)?))).collect()
 }
 

@@ -39,7 +39,9 @@ pub fn is_interrupted(alloc: &Alloc) -> bool {
         && (alloc.client != ClientStatus::Failed || alloc.gang().is_some() || will_be_rescheduled(alloc))
 }
 
-fn is_tied_to_node(group: &TaskGroup) -> bool {
+/// Whether an instance of a group would start empty on another node, or not at all.
+#[must_use]
+pub fn is_tied_to_node(group: &TaskGroup) -> bool {
     group.has_fixed_disk() || group.sticky_volumes().next().is_some()
 }
 
@@ -89,8 +91,9 @@ impl State {
     ) -> Vec<&Arc<Alloc>> {
         let is_wanted = |alloc: &&Arc<Alloc>| {
             let group = job.group(&alloc.group).filter(|group| is_tied_to_node(group));
-            group.is_some_and(|group| i64::from(alloc.index) < group.count)
-                && self.now.since(alloc.modify_time) < self.config.queue().hold_limit
+            group.is_some_and(|group| {
+                i64::from(alloc.index) < group.count && self.has_volumes_for(group, alloc)
+            }) && self.now.since(alloc.modify_time) < self.config.queue().hold_limit
         };
         let wanted = ids.filter_map(|id| self.alloc(*id)).filter(is_wanted);
         let instances: BTreeSet<_> = wanted.map(|alloc| (alloc.index, &alloc.group)).collect();
@@ -105,6 +108,16 @@ impl State {
             returning.extend(members);
         }
         returning
+    }
+
+    /// Whether the node of an allocation still has the sticky volumes that a group asks for.
+    fn has_volumes_for(&self, group: &TaskGroup, alloc: &Alloc) -> bool {
+        group.sticky_volumes().all(|request| {
+            let volume = self
+                .node(alloc.node)
+                .and_then(|node| node.host_volumes.get(&*request.source_of(alloc.index)));
+            volume.is_some_and(|volume| self.volume(&volume.id).is_some())
+        })
     }
 
     /// Whether a job will start the members of its broken gangs. Those that have tried and wait for room keep none: two gangs

@@ -45,7 +45,7 @@ pub use device_demand::{DeviceDemand, DeviceSelector, ShapeTotals, TaskShape};
 pub use group_counts::GroupCounts;
 pub use holds::{ActiveHold, ActiveQuotaHold, HoldPurpose};
 pub(crate) use interrupted::Interrupted;
-pub use interrupted::is_interrupted;
+pub use interrupted::{is_interrupted, is_tied_to_node};
 pub(crate) use job::parent_of;
 pub use job_record::{JobRecord, KEPT_SCALING_EVENTS, ScalingEvent};
 pub use job_work::JobWork;
