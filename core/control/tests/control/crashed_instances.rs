@@ -7,7 +7,7 @@ use state::Command;
 use testkit::node_id;
 
 use crate::farm::{pinned, with_cpu};
-use crate::resizes::{add_rival, application, databases, sized, submit};
+use crate::resizes::{add_rival, application, databases, set_paused, sized, submit};
 use crate::returns::{BOTH, play};
 use crate::reverts::{as_gang, cache, database, fail, idle, let_services_evict, reverting, rivals, start};
 use crate::servers::register;
@@ -101,6 +101,21 @@ fn an_instance_that_grows_at_its_own_disk_does_not_take_it() {
         play(&mut twins, &BOTH, 60);
         assert_eq!(databases(&twins), [0], "{count}×{new}");
     }
+}
+
+#[test]
+fn it_keeps_the_room_that_it_had_while_its_own_growth_is_paused() {
+    let (mut twins, originals) = start(database((2, 750)));
+    register(&mut twins.cluster, pinned(cache((1, 2_000)), 1), 9_000);
+    play(&mut twins, &BOTH, 20);
+    submit(&mut twins, database((2, 800)));
+    set_paused(&mut twins, true);
+    twins.end(&originals[0], false);
+    twins.end(&originals[1], true);
+
+    register(&mut twins.cluster, pinned(cache((1, 2_600)), 1), 9_001);
+    play(&mut twins, &BOTH, 60);
+    assert_eq!(databases(&twins), [1, 0]);
 }
 
 #[test]

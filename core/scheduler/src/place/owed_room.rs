@@ -152,12 +152,13 @@ impl Placer<'_> {
             return None;
         }
 
+        // Two that are down and both grow would keep each other out.
+        let is_rival = |job: &Job, alloc: &Alloc| last.is_terminal() && is_larger(job, alloc);
         let (mut interrupted, mut reverted) = (Owed::new(), Owed::new());
         let holds = usable_holds(state).filter(|held| held.hold.on(node).is_some());
         for held in holds.filter(|held| !yields_to(state, instance.job, held)) {
             match held.purpose {
-                // Two that both grow would keep each other out.
-                HoldPurpose::Interrupted(alloc) if !instance.has(alloc) && !is_larger(held.job, alloc) => {
+                HoldPurpose::Interrupted(alloc) if !instance.has(alloc) && !is_rival(held.job, alloc) => {
                     interrupted.extend(alloc.task_group().map(|group| (alloc.id, group)));
                 }
                 HoldPurpose::Data(_) if !held.job.is_version_of(instance.job) => {
