@@ -200,7 +200,8 @@ fn work_that_may_evict_the_instance_takes_it_if_it_finds_no_other() {
 
 #[test]
 fn such_work_takes_the_room_of_a_job_in_the_queue_first() {
-    let mut twins = crashed(database((1, 3_600)));
+    let (mut twins, originals) = start(database((1, 3_600)));
+    twins.end(&originals[0], true);
     let_services_evict(&mut twins);
     let batch = |id, mhz| with_cpu(pinned(testkit::batch_job(id), 2), mhz);
     register(&mut twins.cluster, batch("small", 500), 9_001);
