@@ -3,12 +3,10 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use model::{Alloc, Deployment, GroupAsk, Job, JobKind, NodeId, TaskGroup, needs_replacement};
+use model::{Alloc, GroupAsk, Job, JobKind, NodeId, TaskGroup, needs_replacement};
 use state::State;
 use state::storage::unclaimed_disks;
 use state::tables::is_tied_to_node;
-
-use crate::reconcile::is_auto_revert;
 
 /// Whether `one` asks for less of some resource than `other`.
 pub(crate) fn needs_less(one: &TaskGroup, other: &TaskGroup) -> bool {
@@ -46,16 +44,6 @@ pub(crate) fn is_larger(job: &Job, alloc: &Alloc) -> bool {
 /// Whether that is so beside a disk that cannot move.
 pub(crate) fn will_grow(job: &Job, alloc: &Alloc) -> bool {
     job.group(&alloc.group).is_some_and(TaskGroup::has_fixed_disk) && is_larger(job, alloc)
-}
-
-/// Returns the version that `auto_revert` restores if the `active` deployment of a job fails, or is restoring.
-pub(crate) fn revert_target<'a>(
-    state: &'a State,
-    job: &Job,
-    active: Option<&Deployment>,
-) -> Option<&'a Arc<Job>> {
-    let reverts = active.is_some_and(|active| active.groups.values().any(|group| group.auto_revert));
-    state.last_stable(&job.key(), job.version).filter(|_| reverts || is_auto_revert(state, job))
 }
 
 /// Returns the allocations with disks that `job` needs and cannot move, also those that have ended, by index.

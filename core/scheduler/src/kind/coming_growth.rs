@@ -10,11 +10,9 @@ use std::sync::Arc;
 use model::{Alloc, Deployment, GroupAsk, Job, NodeId, Plan, needs_replacement};
 use state::tables::is_tied_to_node;
 
-use crate::growth::{
-    changes_ports, data_holders, disk_holders, has_mixed_groups, is_larger, revert_target, will_grow,
-};
+use crate::growth::{changes_ports, data_holders, disk_holders, has_mixed_groups, is_larger, will_grow};
 use crate::place::Placer;
-use crate::reconcile::Scope;
+use crate::reconcile::{Scope, revert_target};
 
 /// The instances whose room is kept at a time. Each costs every placement of the job a look at its node.
 const MAX_INSTANCES: usize = 32;

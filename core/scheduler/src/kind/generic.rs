@@ -113,8 +113,6 @@ fn plan(
     placer.know_ruled_out(ruled_out);
     if !job.stop {
         placer.respect_holds_and(spared, &job, options.now);
-    }
-    if needs_nodes {
         placer.respect_own_instances(&job);
     }
     let mut writer = Writer {

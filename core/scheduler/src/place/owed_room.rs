@@ -15,9 +15,9 @@ use super::placer::{Placed, Placer};
 use super::request::Request;
 use super::tally::Verdict;
 use crate::assign::take_room;
-use crate::growth::{data_holders, is_dropped, is_larger, is_replaced, revert_target};
+use crate::growth::{data_holders, is_dropped, is_larger, is_replaced};
 use crate::held_room::{usable_holds, yields_to};
-use crate::reconcile::is_auto_revert;
+use crate::reconcile::{is_auto_revert, revert_target};
 use crate::usage::NodeUse;
 
 /// The version that would restore the job's stable one, and where a plan leaves the instances that it would replace.

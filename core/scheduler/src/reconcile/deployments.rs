@@ -151,6 +151,16 @@ pub(crate) fn is_auto_revert(state: &State, job: &Job) -> bool {
         })
 }
 
+/// Returns the version that `auto_revert` restores if the `active` deployment of a job fails, or is restoring.
+pub(crate) fn revert_target<'a>(
+    state: &'a State,
+    job: &Job,
+    active: Option<&Deployment>,
+) -> Option<&'a Arc<Job>> {
+    let reverts = active.is_some_and(|active| active.groups.values().any(|group| group.auto_revert));
+    state.last_stable(&job.key(), job.version).filter(|_| reverts || is_auto_revert(state, job))
+}
+
 /// The sentence about a deployment that runs.
 pub(crate) fn describe(deployment: &Deployment) -> &'static str {
     if !deployment.requires_promotion() {
