@@ -9,7 +9,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
 use std::sync::Arc;
 
-use model::{Alloc, AllocId, HeldRoom, Hold, Job, NodeId, Share, Timestamp};
+use model::{Alloc, AllocId, HeldRoom, Hold, Job, NodeId, Share, TaskGroup, Timestamp};
 use state::State;
 use state::columns::FreeGroup;
 
@@ -76,6 +76,8 @@ struct Planner<'a, 'p> {
     placer: Placer<'a>,
     job: Arc<Job>,
     earlier: Option<&'p Hold>,
+    /// The only node to wait for, since an instance runs on there beside a disk that it would lose elsewhere.
+    home: Option<NodeId>,
     /// The allocations that a rebalance is moving out of the job's way, by their nodes.
     leaving: BTreeMap<NodeId, Vec<AllocId>>,
     /// The allocations whose room the plan counts on.
@@ -94,7 +96,11 @@ impl<'a, 'p> Planner<'a, 'p> {
         earlier: Option<&'p Hold>,
         order: &[usize],
     ) -> Self {
+        let has_disk = |alloc: &Alloc| {
+            alloc.gang().is_none() && alloc.task_group().is_some_and(TaskGroup::has_fixed_disk)
+        };
         let mut planner = Self {
+            home: request.replaced.iter().find(|alloc| has_disk(alloc)).map(|alloc| alloc.node),
             placer: placer.clone(),
             job: domain.restrict(request.job),
             earlier,
@@ -168,8 +174,11 @@ impl<'a, 'p> Planner<'a, 'p> {
         let mut waits = None;
         for (placed, member) in members.iter().enumerate() {
             let mut request = member.request.clone();
-            let in_free_room =
-                if waits.is_none() { self.placer.try_place(&job, group, &mut request) } else { None };
+            let in_free_room = match self.home {
+                _ if waits.is_some() => None,
+                Some(home) => self.placer.place_on(&job, group, &mut request, home).ok(),
+                None => self.placer.try_place(&job, group, &mut request),
+            };
             let found = in_free_room.or_else(|| {
                 let waits = waits.get_or_insert_with(|| self.candidates(group, members.len() - placed));
                 self.place_after_wait(member, waits)
@@ -190,7 +199,8 @@ impl<'a, 'p> Planner<'a, 'p> {
         let snapshot = self.placer.snapshot();
         while let Some(Reverse(wait)) = waits.pop() {
             let (pass, cluster) = self.placer.pass(&self.job, member.group, member.request.index);
-            if matches!(pass.verdict(wait.row), Verdict::Filtered(_)) {
+            let is_away = self.home.is_some_and(|home| home != cluster.id(wait.row));
+            if is_away || matches!(pass.verdict(wait.row), Verdict::Filtered(_)) {
                 continue;
             }
 

@@ -183,7 +183,7 @@ impl<'a> QuotaLedger<'a> {
 }
 
 /// Whether a job takes its turn for its quota. System jobs do not, nor do services that have to stay up.
-pub(crate) fn is_queued_for_quota(state: &State, job: &Job) -> bool {
+fn is_queued_for_quota(state: &State, job: &Job) -> bool {
     let is_up = || state.allocs_of_job(&job.key()).any(|alloc| alloc.reason != model::StopReason::NotNeeded);
     state.config.queue().holds && job.kind() != JobKind::System && (job.kind().is_batch() || !is_up())
 }

@@ -314,3 +314,24 @@ fn each_step_of_a_pipeline_backfills_by_its_own_limit() {
     farm.finish("steps");
     farm.expect("a", "large(1) steps");
 }
+
+#[test]
+fn a_service_that_grows_gets_a_hold_beside_its_old_allocation() {
+    for is_sticky in [false, true] {
+        let mut farm = Farm::new(&[4]);
+        let service = |cards| {
+            let mut job = as_service(gpu_job("db", 1, cards));
+            job.task_groups[0].ephemeral_disk.get_or_insert_default().sticky = is_sticky;
+            job
+        };
+        farm.submit(service(2));
+        farm.submit_singles("small", 2, identity);
+        farm.submit(service(4));
+        farm.submit(gpu_job("late", 1, 1));
+
+        farm.finish("small1");
+        farm.finish("small2");
+        farm.expect("db", "late");
+        assert_eq!(farm.live("db")[0].job.version, 1);
+    }
+}

@@ -2,7 +2,7 @@
 
 use control::queue::queues;
 use control::request::{Operation, admit};
-use model::{Job, LimitKind, Nanos, Parameterized, Update, WaitReason};
+use model::{ClientStatus, Job, LimitKind, Nanos, Parameterized, Update, WaitReason};
 use state::Command;
 use state::apply::JobRegistration;
 
@@ -234,4 +234,35 @@ fn a_pipeline_keeps_its_quota_between_its_steps() {
             assert_eq!(farm.running(), next, "chance {chance}");
         }
     }
+}
+
+fn service(units: i64) -> Job {
+    let mut job = as_service(sized("db", units));
+    job.task_groups[0].reschedule.clone_from(&testkit::job("db").task_groups[0].reschedule);
+    job
+}
+
+#[test]
+fn younger_jobs_leave_it_to_a_service_that_has_crashed() {
+    let mut farm = farm();
+    farm.submit(service(3));
+    farm.end(&farm.live("db"), ClientStatus::Failed);
+    ["a", "b", "c", "d"].into_iter().for_each(|id| farm.submit(sized(id, 1)));
+    farm.pass(Nanos::from_mins(1));
+    farm.submit(sized("late", 1));
+
+    ["a", "b", "c"].into_iter().for_each(|id| farm.finish(id));
+    farm.expect("d db", "late");
+}
+
+#[test]
+fn younger_jobs_leave_it_to_a_service_that_grows() {
+    let mut farm = farm();
+    farm.submit(service(1));
+    ["a", "b", "d"].into_iter().for_each(|id| farm.submit(sized(id, 1)));
+    farm.submit(service(3));
+    farm.submit(sized("late", 1));
+
+    ["a", "b"].into_iter().for_each(|id| farm.finish(id));
+    farm.expect("d db", "late");
 }

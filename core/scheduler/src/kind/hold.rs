@@ -11,7 +11,7 @@ use crate::gang::{GangRequest, Member};
 use crate::hold_plan::plan_hold;
 use crate::place::{Placer, Request};
 use crate::plan_builder::PlanBuilder;
-use crate::reconcile::{Followups, GangRun, GroupOutcome, Scope};
+use crate::reconcile::{Followups, GangRun, GroupOutcome, PendingPlacement, Scope};
 
 /// Most allocations of a batch job that room is held for, unless they are a gang. The others follow as those start.
 const MAX_BATCH_ALLOCS: usize = 32;
@@ -134,17 +134,17 @@ pub(super) fn hold_through_delays(
 
 /// Returns the missing allocations of each gang or group that waits. The first that can ever start gets the hold.
 pub(super) fn wanted<'a>(
-    scope: &Scope<'_>,
+    scope: &Scope<'a>,
     builder: &PlanBuilder<'_>,
     outcomes: &'a [GroupOutcome],
 ) -> impl Iterator<Item = GangRequest<'a>> {
-    let waiting = outcomes.iter().filter(move |outcome| {
-        outcome.gang.is_some() || (builder.failed.contains_key(&outcome.group) && !outcome.place.is_empty())
-    });
+    let waiting = outcomes
+        .iter()
+        .filter(move |outcome| outcome.gang.is_some() || builder.failed.contains_key(&outcome.group));
     waiting.take(MAX_REQUESTS).filter_map(move |outcome| missing(scope, outcome))
 }
 
-fn missing<'a>(scope: &Scope<'_>, outcome: &'a GroupOutcome) -> Option<GangRequest<'a>> {
+fn missing<'a>(scope: &Scope<'a>, outcome: &'a GroupOutcome) -> Option<GangRequest<'a>> {
     if let Some(start) = &outcome.gang {
         // A service that is down needs room for the version that is known to fit.
         let mut gang = gang_request(scope.snapshot, start.fallback.as_ref().unwrap_or(start));
@@ -152,7 +152,9 @@ fn missing<'a>(scope: &Scope<'_>, outcome: &'a GroupOutcome) -> Option<GangReque
         return Some(gang);
     }
 
-    let job = &outcome.place[0].job;
+    let Some(PendingPlacement { job, .. }) = outcome.place.first() else {
+        return next_update(scope, outcome);
+    };
     let group = job.group_position(&outcome.group)?;
     let most = if scope.batch { MAX_BATCH_ALLOCS } else { usize::MAX };
     let member = |index| Member { group, request: Request { index, ..Request::default() } };
@@ -161,4 +163,12 @@ fn missing<'a>(scope: &Scope<'_>, outcome: &'a GroupOutcome) -> Option<GangReque
     // Batch work can run one allocation after another, whereas a service needs room for all.
     let required = if scope.batch { 1 } else { members.len() };
     Some(GangRequest { job, members, required, replaced: Vec::new(), beside: None })
+}
+
+/// Returns the next replacement in the rollout of a service. It counts on the room of its predecessor.
+fn next_update<'a>(scope: &Scope<'a>, outcome: &'a GroupOutcome) -> Option<GangRequest<'a>> {
+    let (index, old) = outcome.destructive.first().filter(|_| !scope.batch)?;
+    let (job, request) = (scope.job, Request { index: *index, ..Request::default() });
+    let members = vec![Member { group: job.group_position(&outcome.group)?, request }];
+    Some(GangRequest { job, members, required: 1, replaced: vec![old], beside: None })
 }

@@ -5,7 +5,9 @@
 use std::ops::Bound;
 use std::sync::Arc;
 
-use model::{Alloc, ClientStatus, EvalStatus, JobKey, LimitKind, Quota, QuotaHold, QuotaUse, Timestamp};
+use model::{
+    Alloc, ClientStatus, EvalStatus, JobKey, JobKind, LimitKind, Quota, QuotaHold, QuotaUse, Timestamp,
+};
 use state::State;
 
 use super::hold::wanted;
@@ -14,7 +16,7 @@ use crate::cluster::Cluster;
 use crate::hold_plan::{UNKNOWN, plan_hold};
 use crate::place::Placer;
 use crate::plan_builder::PlanBuilder;
-use crate::quota::{holds_ahead, is_queued_for_quota};
+use crate::quota::holds_ahead;
 use crate::reconcile::{GroupOutcome, Scope};
 
 /// Returns the hold that the job has on its quota once the plan is committed.
@@ -29,7 +31,8 @@ pub(super) fn next_quota_hold(
     let lacks_quota = limits.any(|metric| metric.pass.limit != LimitKind::Concurrency);
     // Without its quota, a job that has a hold on nodes would lose that too.
     let holds_nodes = builder.hold.as_ref().is_some_and(|hold| !hold.nodes.is_empty());
-    if !(lacks_quota || holds_nodes) || !is_queued_for_quota(snapshot, job) {
+    // A service that is up passes the holds of others, but needs its own if it lacks quota for an instance.
+    if !(lacks_quota || holds_nodes) || !snapshot.config.queue().holds || job.kind() == JobKind::System {
         return None;
     }
 
@@ -56,6 +59,8 @@ pub(super) fn next_quota_hold(
         for member in request.members.iter().take(request.required.min(unplaced)) {
             amounts.add(&QuotaUse::of(&request.job.task_groups[member.group]));
         }
+        let running = request.replaced.iter().filter(|alloc| !scope.batch && !alloc.is_terminal());
+        running.filter_map(|alloc| alloc.task_group()).for_each(|group| amounts.remove(&QuotaUse::of(group)));
         let start = latest_start(snapshot, quota, &amounts, now, earlier.is_some())?;
         // The quota is of no use to work that no node will take.
         plan_hold(&mut placer.clone(), &request, builder.hold.as_deref()).map(|_| (amounts, start))
