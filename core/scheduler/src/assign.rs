@@ -40,30 +40,24 @@ pub(crate) fn pick(node: &Node, used: &NodeUse, group: &TaskGroup, id: AllocId) 
     Ok(picked)
 }
 
-/// Whether one more allocation of a group fits on a node. `used` is left as it was.
-pub(crate) fn has_room(node: &Node, used: &mut NodeUse, group: &TaskGroup) -> bool {
-    let Ok(picked) = pick(node, used, group, AllocId::NONE) else { return false };
-    let claim = Claim {
-        id: AllocId::NONE,
-        ask: GroupAsk::of(group),
-        group: Some(group),
-        assigned: &picked.assigned,
-        index: 0,
-    };
-    used.add(&claim);
-    let has_room = fits(node, used).is_ok();
-    used.remove(&claim);
-    has_room
+/// Whether the instance `index` of a group fits on a node. `used` is left as it was.
+pub(crate) fn has_room(node: &Node, used: &mut NodeUse, group: &TaskGroup, index: u32) -> bool {
+    try_room(node, used, group, index, false)
 }
 
-/// Adds an allocation of a group to `used` if the node has room for it, and returns whether it has.
-pub(crate) fn take_room(node: &Node, used: &mut NodeUse, group: &TaskGroup) -> bool {
+/// Like [`has_room`], but adds the instance to `used` if it fits.
+pub(crate) fn take_room(node: &Node, used: &mut NodeUse, group: &TaskGroup, index: u32) -> bool {
+    try_room(node, used, group, index, true)
+}
+
+fn try_room(node: &Node, used: &mut NodeUse, group: &TaskGroup, index: u32, stays: bool) -> bool {
     let Ok(Picked { assigned, .. }) = pick(node, used, group, AllocId::NONE) else { return false };
-    let id = AllocId(used.allocs.into());
-    let claim = Claim { id, ask: GroupAsk::of(group), group: None, assigned: &assigned, index: 0 };
+    // Each that stays needs an id of its own.
+    let id = AllocId(u128::from(used.allocs) + 1);
+    let claim = Claim { id, ask: GroupAsk::of(group), group: Some(group), assigned: &assigned, index };
     used.add(&claim);
     let has_room = fits(node, used).is_ok();
-    if !has_room {
+    if !(has_room && stays) {
         used.remove(&claim);
     }
     has_room

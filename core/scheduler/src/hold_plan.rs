@@ -266,7 +266,7 @@ impl<'a, 'p> Planner<'a, 'p> {
         let mut used = cluster.host_use(row);
         let mut ending = ending.into_iter();
         let mut awaited = Vec::new();
-        while !has_room(node, &mut used, group) {
+        while !has_room(node, &mut used, group, 0) {
             let (end, alloc) = ending.next()?;
             used.remove(&Claim::of(alloc));
             awaited.push((end, alloc));
@@ -276,7 +276,7 @@ impl<'a, 'p> Planner<'a, 'p> {
         for at in (0..awaited.len().saturating_sub(1)).rev() {
             let claim = Claim::of(awaited[at].1);
             used.add(&claim);
-            if has_room(node, &mut used, group) {
+            if has_room(node, &mut used, group, 0) {
                 awaited.remove(at);
             } else {
                 used.remove(&claim);

@@ -63,12 +63,13 @@ fn larger_instances<'a>(state: &'a State, job: &Job, group: &TaskGroup) -> Vec<&
 fn makes_room(state: &State, node: NodeId, old: &[&Alloc], group: &TaskGroup) -> bool {
     let Some(node) = state.node(node).filter(|node| node.is_ready()) else { return false };
     let mut used = LazyUse::of(state, node.id, false).all(state).clone();
-    if has_room(node, &mut used.clone(), group) {
+    let added = u32::try_from(group.count - 1).unwrap_or(0);
+    if has_room(node, &mut used, group, added) {
         return false;
     }
 
     old.iter().for_each(|alloc| used.remove(&Claim::of(alloc)));
-    (0..=old.len()).all(|_| take_room(node, &mut used, group))
+    old.iter().map(|alloc| alloc.index).chain([added]).all(|index| take_room(node, &mut used, group, index))
 }
 
 /// Has the instances that a shrinking group adds wait until the first that it has replaced is healthy. Until then they would take the

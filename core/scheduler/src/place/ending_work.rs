@@ -146,7 +146,7 @@ impl Placer<'_> {
         for alloc in ended {
             used.add(&Claim::of(alloc));
         }
-        has_room(self.cluster.node(row), &mut used, instance.group)
+        has_room(self.cluster.node(row), &mut used, instance.group, instance.index)
     }
 }
 

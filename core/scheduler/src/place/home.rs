@@ -206,7 +206,7 @@ impl<'j> Instance<'j> {
 
     /// Whether it fits beside the [lasting use](Self::lasting_use) of a node.
     pub(super) fn will_fit(self, state: &State, node: &Node, ending: &[AllocId]) -> bool {
-        has_room(node, &mut self.lasting_use(state, node.id, ending), self.group)
+        has_room(node, &mut self.lasting_use(state, node.id, ending), self.group, self.index)
     }
 
     /// Returns the use of a node without it, what its version of the job replaces, and all that is stopping or `ending`.

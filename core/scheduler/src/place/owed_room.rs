@@ -46,8 +46,11 @@ pub(super) enum Debt {
     Revert,
 }
 
-/// The last allocations of instances on one node, each with the group that the instance will need room for.
-type Owed<'a> = BTreeMap<AllocId, &'a TaskGroup>;
+/// The group and index of an instance that needs room.
+type Need<'a> = (&'a TaskGroup, u32);
+
+/// What instances will need on one node, by their last allocations.
+type Owed<'a> = BTreeMap<AllocId, Need<'a>>;
 
 impl Placer<'_> {
     /// Says which instances `version` would replace, by their last allocations.
@@ -119,12 +122,12 @@ impl Placer<'_> {
             return BTreeMap::new();
         };
 
-        let mut by_node = BTreeMap::<NodeId, Vec<(&TaskGroup, Disk)>>::new();
+        let mut by_node = BTreeMap::<NodeId, Vec<(Need<'_>, Disk)>>::new();
         for ((group, index), disk) in disks.iter().filter(|(_, disk)| disk.node != own_disk) {
             if let Some(group) = version.group(group)
                 && (&group.name, *index) != (&stable.name, instance.index)
             {
-                by_node.entry(disk.node).or_default().push((group, *disk));
+                by_node.entry(disk.node).or_default().push(((group, *index), *disk));
             }
         }
 
@@ -133,8 +136,15 @@ impl Placer<'_> {
             let replaced: Vec<_> = others.iter().map(|(_, disk)| disk.alloc).collect();
             let used = reverted.lasting_use(state, *node, &replaced);
             // The others may go back before it or after it.
-            let fits_beside =
-                |own| fit_together(state, *node, used.clone(), own, others.iter().map(|(group, _)| *group));
+            let fits_beside = |own| {
+                fit_together(
+                    state,
+                    *node,
+                    used.clone(),
+                    (own, instance.index),
+                    others.iter().map(|(need, _)| *need),
+                )
+            };
             !(fits_beside(instance.group) && fits_beside(stable))
         });
         tight.map(|(node, others)| (node, others.iter().any(|(_, disk)| disk.is_down))).collect()
@@ -159,7 +169,7 @@ impl Placer<'_> {
         for held in holds.filter(|held| !yields_to(state, instance.job, held)) {
             match held.purpose {
                 HoldPurpose::Interrupted(alloc) if !instance.has(alloc) && !is_rival(held.job, alloc) => {
-                    interrupted.extend(alloc.task_group().map(|group| (alloc.id, group)));
+                    interrupted.extend(alloc.task_group().map(|group| (alloc.id, (group, alloc.index))));
                 }
                 HoldPurpose::Data(_) if !held.job.is_version_of(instance.job) => {
                     reverted.extend(owed_to_revert(state, held.job, node));
@@ -180,17 +190,15 @@ impl Placer<'_> {
         });
         let siblings: Vec<_> = siblings
             .filter_map(|alloc| {
-                if is_larger(instance.job, alloc) {
-                    instance.job.group(&alloc.group)
-                } else {
-                    alloc.task_group()
-                }
+                let version = if is_larger(instance.job, alloc) { instance.job } else { &alloc.job };
+                Some((version.group(&alloc.group)?, alloc.index))
             })
-            .filter(|group| group.has_local_data())
+            .filter(|(group, _)| group.has_local_data())
             .collect();
         let is_in_way = |owed: &Owed<'_>| {
             let used = instance.lasting_use(state, node, &Vec::from_iter(owed.keys().copied()));
-            !fit_together(state, node, used, instance.group, siblings.iter().chain(owed.values()).copied())
+            let own = (instance.group, instance.index);
+            !fit_together(state, node, used, own, siblings.iter().chain(owed.values()).copied())
         };
 
         if !interrupted.is_empty() && is_in_way(&interrupted) {
@@ -208,17 +216,17 @@ fn owed_to_revert<'a>(state: &'a State, job: &Job, node: NodeId) -> Owed<'a> {
     let active = state.latest_deployment(&job.key()).filter(|latest| latest.status.is_active());
     let Some(stable) = revert_target(state, job, active.map(AsRef::as_ref)) else { return Owed::new() };
     let holders = data_holders(state, stable).into_iter().filter(|alloc| alloc.node == node);
-    holders.filter_map(|alloc| Some((alloc.id, stable.group(&alloc.group)?))).collect()
+    holders.filter_map(|alloc| Some((alloc.id, (stable.group(&alloc.group)?, alloc.index)))).collect()
 }
 
-/// Whether a node has room for an allocation of `first`, and then for one of each of the `others`.
+/// Whether a node has room for `first`, and then for each of the `others`.
 fn fit_together<'g>(
     state: &State,
     node: NodeId,
     mut used: NodeUse,
-    first: &'g TaskGroup,
-    others: impl IntoIterator<Item = &'g TaskGroup>,
+    first: Need<'g>,
+    others: impl IntoIterator<Item = Need<'g>>,
 ) -> bool {
-    let mut groups = std::iter::once(first).chain(others);
-    state.node(node).is_some_and(|node| groups.all(|group| take_room(node, &mut used, group)))
+    let mut needs = std::iter::once(first).chain(others);
+    state.node(node).is_some_and(|node| needs.all(|(group, index)| take_room(node, &mut used, group, index)))
 }
