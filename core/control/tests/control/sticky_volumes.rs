@@ -156,3 +156,15 @@ fn a_revert_finds_the_room_that_a_smaller_version_has_freed() {
     twins.cluster.pass(Nanos::from_secs(5));
     assert_eq!(running(&twins), [("db".to_owned(), 2)]);
 }
+
+#[test]
+fn deleting_its_claim_frees_the_room_of_a_crashed_instance() {
+    let mut twins = Twins::run(1, with_cpu(database(1), 3_000));
+    twins.end(&twins.live()[0], true);
+    register(&mut twins.cluster, with_cpu(counted("other", 1), 3_000), 9_000);
+    assert_eq!(twins.live().len(), 0);
+
+    let claim = twins.cluster.state.volume_claims().next().unwrap().id.as_str().into();
+    twins.cluster.commit(Command::Volume(VolumeCommand::Release(claim)));
+    assert_eq!(twins.live().len(), 1);
+}

@@ -15,7 +15,7 @@ use model::{
 use super::holds::{ActiveHold, HoldPurpose};
 use crate::State;
 use crate::reschedule::will_be_rescheduled;
-use crate::storage::unclaimed_disks;
+use crate::storage::{VolumeOwners, unclaimed_disks};
 
 /// The instances whose room is kept at a time. Each costs every evaluation a look at its node.
 const MAX_INSTANCES: usize = 256;
@@ -92,7 +92,7 @@ impl State {
         let is_wanted = |alloc: &&Arc<Alloc>| {
             let group = job.group(&alloc.group).filter(|group| is_tied_to_node(group));
             group.is_some_and(|group| {
-                i64::from(alloc.index) < group.count && self.has_volumes_for(group, alloc)
+                i64::from(alloc.index) < group.count && self.has_volumes_for(job, group, alloc)
             }) && self.now.since(alloc.modify_time) < self.config.queue().hold_limit
         };
         let wanted = ids.filter_map(|id| self.alloc(*id)).filter(is_wanted);
@@ -110,13 +110,16 @@ impl State {
         returning
     }
 
-    /// Whether the node of an allocation still has the sticky volumes that a group asks for.
-    fn has_volumes_for(&self, group: &TaskGroup, alloc: &Alloc) -> bool {
+    /// Whether the sticky volumes that a group asks for are still on the node of an allocation, and still the group's.
+    fn has_volumes_for(&self, job: &Job, group: &TaskGroup, alloc: &Alloc) -> bool {
+        let key = job.key();
         group.sticky_volumes().all(|request| {
-            let volume = self
-                .node(alloc.node)
-                .and_then(|node| node.host_volumes.get(&*request.source_of(alloc.index)));
-            volume.is_some_and(|volume| self.volume(&volume.id).is_some())
+            let node = self.node(alloc.node);
+            let offered = node.and_then(|node| node.host_volumes.get(&*request.source_of(alloc.index)));
+            let Some(volume) = offered.and_then(|offered| self.volume(&offered.id)) else { return false };
+            // Finding the owners takes a look at all allocations of the job, and matters only without a claim.
+            self.volume_claims().any(|claim| claim.volume_id == volume.id && claim.is_of(&key, &group.name))
+                || VolumeOwners::of(self, job, &group.name, request).home(alloc.index) == Some(alloc.node)
         })
     }
 
