@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use model::{
-    GroupAsk, HeldRoom, Hold, Job, JobKind, Name, Nanos, Node, NodeId, PlacementRun, Plan, Precedence,
-    StopReason, TaskGroup, Timestamp,
+    GroupAsk, HeldRoom, Hold, Job, JobKind, Name, Nanos, Node, NodeId, PlacementRun, Plan, StopReason,
+    TaskGroup, Timestamp,
 };
 use state::State;
 use state::tables::{ActiveHold, HoldPurpose};
@@ -127,7 +127,7 @@ fn holds_of_others<'a>(state: &'a State, job: &Job, priority: u8, is_ahead: bool
         return Vec::new();
     }
 
-    let own = Precedence::of(job, priority);
+    let own = state.precedence(job, priority);
     let mut holds: Vec<_> = usable_holds(state).collect();
     let has_hold = || holds.iter().any(|held| held.job.is_version_of(job) && !held.guards_data());
     let sticky = state.config.queue().fair_share && !has_hold();

@@ -33,7 +33,7 @@ impl InFlightPlans {
             added.extend(run.placements.iter().map(|one| (one.node, (one.id, ask, one.assigned.clone()))));
         }
         let added = Arc::new(added);
-        let precedence = snapshot.job(&plan.job).map(|job| Precedence::of(job, plan.priority));
+        let precedence = snapshot.job(&plan.job).map(|job| snapshot.precedence(job, plan.priority));
         self.by_plan.push((precedence, Arc::clone(&added)));
         PlanHandle(added)
     }
@@ -45,8 +45,8 @@ impl InFlightPlans {
 
     /// Returns the plans of the jobs that are surely ahead of an evaluation, unless those are all. Only the leader knows
     /// which are ahead of one from the queue.
-    pub(crate) fn only_ahead_of(&self, job: &Job, eval: &Eval) -> Option<Self> {
-        let own = Some(Precedence::of(job, eval.priority));
+    pub(crate) fn only_ahead_of(&self, snapshot: &State, job: &Job, eval: &Eval) -> Option<Self> {
+        let own = Some(snapshot.precedence(job, eval.priority));
         let is_ahead =
             |precedence: &Option<Precedence>| eval.status != EvalStatus::Blocked && *precedence < own;
         let by_plan: Vec<_> =

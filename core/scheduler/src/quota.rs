@@ -6,8 +6,7 @@
 use std::sync::Arc;
 
 use model::{
-    Alloc, Job, JobKey, JobKind, LimitKind, Name, PlacementRun, Plan, Precedence, Quota, QuotaUse, TaskGroup,
-    Timestamp,
+    Alloc, Job, JobKey, JobKind, LimitKind, Name, PlacementRun, Plan, Quota, QuotaUse, TaskGroup, Timestamp,
 };
 use state::State;
 use state::tables::ActiveQuotaHold;
@@ -194,7 +193,7 @@ pub(crate) fn holds_ahead<'s>(
     job: &'s Job,
     priority: u8,
 ) -> impl Iterator<Item = ActiveQuotaHold<'s>> {
-    let (own, quota) = (Precedence::of(job, priority), state.quota_of(&job.namespace));
+    let (own, quota) = (state.precedence(job, priority), state.quota_of(&job.namespace));
     let is_own = |holder: &Job| holder.id == job.id && holder.namespace == job.namespace;
     let sticky = state.config.queue().fair_share && !state.quota_holds().any(|held| is_own(held.job));
     state.quota_holds().filter(move |held| {

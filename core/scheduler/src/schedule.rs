@@ -55,7 +55,7 @@ pub fn schedule(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>) -> Resu
 
     // Plans of jobs that are behind may lose their room to this one, so they are no reason for it to wait.
     if let Some((plans, job)) = options.in_flight.zip(job).filter(|_| !outcome.eval.failed.is_empty())
-        && let Some(ahead) = plans.only_ahead_of(job, eval)
+        && let Some(ahead) = plans.only_ahead_of(snapshot, job, eval)
     {
         outcome = run(snapshot, eval, &Options { in_flight: Some(&ahead), ..*options });
     }

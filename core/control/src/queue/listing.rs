@@ -137,7 +137,7 @@ pub fn queues(state: &State, now: Timestamp) -> BTreeMap<Awaited<'_>, Vec<Waitin
     let holders = Holders::of(state);
     let blocked = state.evals().filter(|eval| eval.status == EvalStatus::Blocked).filter_map(|eval| {
         let job = state.job(&eval.job).filter(|job| !job.stop)?;
-        let precedence = Precedence::of(job, eval.priority);
+        let precedence = state.precedence(job, eval.priority);
         let hold = eval.hold.as_deref().filter(|_| has_hold(eval) && state.config.queue().holds);
         Some(Waiting {
             job,

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::{Eval, EvalId, Job, JobKey, JobKind, Name, NodeId, Precedence, QueueRole, QuotaHold, Timestamp};
+use model::{Eval, EvalId, Job, JobKey, JobKind, Name, NodeId, QueueRole, QuotaHold, Timestamp};
 use state::tables::Weighed;
 use state::{State, Table};
 
@@ -131,7 +131,7 @@ impl Queue {
 
         let gone = Job::default();
         let job = state.job(&eval.job).map_or(&gone, AsRef::as_ref);
-        let precedence = Precedence::of(job, eval.priority);
+        let precedence = state.precedence(job, eval.priority);
         let mut demand = Demand::new(state, job, Arc::clone(eval));
         if let Some(awake) = &awake {
             let is_hopeless = eval.hold.is_none()

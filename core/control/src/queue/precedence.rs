@@ -97,7 +97,7 @@ impl Queue {
 
         let own = self.awake.get(&plan.eval).map(|awake| awake.turn);
         let turn = own.unwrap_or_else(|| {
-            let precedence = Precedence::of(job, plan.priority);
+            let precedence = state.precedence(job, plan.priority);
             let lane = LaneId {
                 priority: precedence.priority,
                 namespace: Some(Name::clone(&plan.job.namespace)),
@@ -165,9 +165,14 @@ impl Queue {
         let ahead = self.lines.unsettled().zip(shares).flat_map(|((_, lines), share)| {
             lines.take_while(move |((precedence, id), _)| Turn::in_queue(*precedence, share, *id) < turn)
         });
-        let own = state.job(&plan.job).map(|job| Precedence::of(job, 0).age);
+        // The job may have joined the queue with either age.
+        let own = state.job(&plan.job).map(|job| {
+            let (submitted, tie) = Precedence::of(job, 0).age;
+            [(submitted, tie), (job.create_index, tie)]
+        });
+        let is_own = |precedence: &Precedence| own.is_some_and(|own| own.contains(&precedence.age));
         ahead
-            .filter(|((precedence, _), demand)| Some(precedence.age) != own && workers.serve(demand.kind))
+            .filter(|((precedence, _), demand)| !is_own(precedence) && workers.serve(demand.kind))
             .map(|((precedence, _), demand)| stake.against(&mut outlook, demand, precedence))
             .find(|judgement| *judgement != Judgement::Go)
             .unwrap_or(Judgement::Go)

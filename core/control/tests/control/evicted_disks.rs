@@ -144,3 +144,17 @@ fn work_that_goes_on_ending_beside_the_room_does_not_renew_the_wait() {
     }
     assert_eq!(nodes_of(&farm, "db"), [testkit::node_id(2)]);
 }
+
+#[test]
+fn a_new_version_keeps_the_position_of_one_that_is_down() {
+    let mut farm = running(1, [database("db", 1)]);
+    farm.submit(gpu_job("backlog", 1, 1));
+    farm.submit(urgent("urgent", 1));
+    farm.pass(Nanos::from_mins(60));
+    let mut new = database("db", 1);
+    new.task_groups[0].tasks[0].env.insert("V".to_owned(), "2".to_owned());
+    farm.submit(new);
+
+    finish(&mut farm, |_| true);
+    farm.expect("db", "backlog");
+}

@@ -2,10 +2,13 @@
 
 use std::sync::Arc;
 
-use model::{Alloc, Eval, EvalStatus, HeldRoom, Hold, Job, JobKey, Precedence, QuotaHold, QuotaUse};
+use model::{
+    Alloc, Eval, EvalStatus, HeldRoom, Hold, Job, JobKey, JobKind, Precedence, QuotaHold, QuotaUse, TaskGroup,
+};
 
 use crate::State;
 use crate::columns::Room;
+use crate::storage::unclaimed_disks;
 
 /// The reason why room is held.
 #[derive(Debug, Clone, Copy)]
@@ -63,6 +66,29 @@ pub struct ActiveQuotaHold<'a> {
 }
 
 impl State {
+    /// Returns the place in the queue of a job whose evaluation has `priority`. A service that lacks an instance with data has
+    /// that of its first version, so that a repair or a revert does not wait for a backlog.
+    #[must_use]
+    pub fn precedence(&self, job: &Job, priority: u8) -> Precedence {
+        let mut precedence = Precedence::of(job, priority);
+        if job.create_index < job.job_modify_index && self.lacks_instance_with_data(job) {
+            precedence.age.0 = job.create_index;
+        }
+        precedence
+    }
+
+    fn lacks_instance_with_data(&self, job: &Job) -> bool {
+        if job.kind() != JobKind::Service || !job.task_groups.iter().any(TaskGroup::may_have_home) {
+            return false;
+        }
+        let key = job.key();
+        let with_data = self.allocs_of_job(&key).filter(|alloc| {
+            let group = job.group(&alloc.group);
+            group.is_some_and(|group| group.may_have_home() && i64::from(alloc.index) < group.count)
+        });
+        !unclaimed_disks(job, with_data).is_empty()
+    }
+
     /// Returns the holds on quotas that are in force.
     pub fn quota_holds(&self) -> impl Iterator<Item = ActiveQuotaHold<'_>> {
         let evals = self.holding_evals.iter().filter(|_| self.config.queue().holds);
@@ -71,7 +97,7 @@ impl State {
             let (hold, job) = (eval.quota_hold.as_ref()?, self.job(&eval.job)?);
             (hold.job_modify_index == job.job_modify_index && !job.stop).then_some(ActiveQuotaHold {
                 job,
-                precedence: Precedence::of(job, eval.priority),
+                precedence: self.precedence(job, eval.priority),
                 quota: &self.quota_of(&job.namespace)?.spec.name,
                 hold,
                 wanted: hold.wanted.as_ref()?,
@@ -110,7 +136,12 @@ impl State {
             HoldPurpose::GangRestart(eval)
         };
         let is_in_force = hold.job_modify_index == job.job_modify_index && self.config.queue().holds;
-        is_in_force.then(|| ActiveHold { job, precedence: Precedence::of(job, eval.priority), hold, purpose })
+        is_in_force.then(|| ActiveHold {
+            job,
+            precedence: self.precedence(job, eval.priority),
+            hold,
+            purpose,
+        })
     }
 
     /// Whether the wait that a poll holds room for goes on, and no later poll has taken it over.
