@@ -12,7 +12,7 @@
 //! 1. `parallel`, `usage`, `fits`, `reason`, `in_flight`, `options`, `dispatch_limit`, `backfill`, `quota`, `triggers`, `plain`,
 //!    `evicted_gangs`, `endings`
 //! 2. `reconcile`, `dependency`, `feasible`, `rank`, `assign_task`, `assign`
-//! 3. `shared_ports`, `candidate_set`, `sparse`, `lazy_use`, `held_room`, `cluster`, `device_survey`
+//! 3. `shared_ports`, `candidate_set`, `sparse`, `lazy_use`, `held_room`, `kept_quota`, `cluster`, `device_survey`
 //! 4. `place`, `gang`, `hold_plan`, `plan_builder`, `kind`
 //! 5. `schedule`, `explain`, `relocate`, `verify`
 //!
@@ -42,6 +42,7 @@ mod hold_plan;
 mod in_flight;
 mod joint_room;
 mod kept_free;
+mod kept_quota;
 mod kind;
 mod lazy_use;
 mod options;
@@ -75,9 +76,11 @@ pub use fits::{Misfit, fits};
 pub use held_room::{FURTHER_HOLDS, fits_without_holds, usable_holds};
 pub use in_flight::{InFlightPlans, PlanHandle};
 pub use joint_room::{JointHold, join_holds};
+pub use kept_quota::kept_quota;
 pub use options::Options;
 pub use place::{Distance, NodeVerdict, RUNNERS_UP};
 pub use plain::is_plain;
+pub use quota::KeptQuota;
 pub use rank::vector_level;
 pub use reason::Reason;
 pub use reconcile::{excused_instances, healthy_instances, last_wait_for_client};

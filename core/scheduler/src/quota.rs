@@ -22,6 +22,25 @@ pub(crate) struct QuotaLedger<'a> {
     dispatches: Option<DispatchLimit>,
 }
 
+/// A part of a quota that is kept for one instance of a service.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct KeptQuota {
+    /// The name of the quota.
+    pub quota: Name,
+    pub(crate) job: JobKey,
+    pub(crate) group: Name,
+    pub(crate) index: u32,
+    pub(crate) amounts: QuotaUse,
+    /// Whether the instance has ended. What it only needs for a revert is free for the rest of its job, which would go back too.
+    pub(crate) is_down: bool,
+}
+
+impl KeptQuota {
+    fn is_for(&self, group: &TaskGroup, index: u32) -> bool {
+        self.index == index && *self.group == *group.name
+    }
+}
+
 /// A quota with what is used of it.
 #[derive(Debug, Clone)]
 struct QuotaWithUse<'a> {
@@ -29,6 +48,13 @@ struct QuotaWithUse<'a> {
     used: QuotaUse,
     /// The sum of the holds that the job has to respect, if there are any.
     reserved: Option<QuotaUse>,
+    /// The sum of what is kept for the instances of other jobs, if anything is.
+    kept: Option<QuotaUse>,
+    /// What is kept for the job's own instances that the plan has yet to place.
+    kept_own: Vec<KeptQuota>,
+    /// The use up to which the job only takes back what it had. Nothing that is kept stands in the way of that, or two instances
+    /// could keep each other out of a quota that was lowered.
+    entitled: QuotaUse,
 }
 
 impl QuotaWithUse<'_> {
@@ -36,6 +62,37 @@ impl QuotaWithUse<'_> {
     fn exceeded_alone(&self, ask: &QuotaUse) -> Option<Overrun> {
         let limits = self.quota.exceeded(&QuotaUse::default(), ask);
         (!limits.is_empty()).then_some(Overrun { kind: LimitKind::WholeQuota, limits })
+    }
+
+    /// Returns the limits that an instance would exceed if those ran for which some of the quota is kept.
+    fn exceeded_beside_kept(&self, group: &TaskGroup, index: u32, ask: &QuotaUse) -> Option<Overrun> {
+        if !self.keeps_some() {
+            return None;
+        }
+        let (mut entitled, mut taken) = (self.entitled.clone(), self.kept.clone().unwrap_or_default());
+        for kept in &self.kept_own {
+            if kept.is_for(group, index) { &mut entitled } else { &mut taken }.add(&kept.amounts);
+        }
+
+        // Only the part of the request beyond the entitlement is judged.
+        let mut growth = ask.clone();
+        entitled.remove(&self.used);
+        growth.remove(&entitled);
+        taken.add(&self.used);
+        taken.add(ask);
+        taken.remove(&growth);
+        self.exceeded_if_held(&taken, &growth, "kept for an instance with data")
+    }
+
+    fn exceeded_if_held(&self, taken: &QuotaUse, ask: &QuotaUse, why: &str) -> Option<Overrun> {
+        let limits = self.quota.exceeded(taken, ask).into_iter();
+        let limits: Vec<Name> =
+            limits.map(|limit| format!("{limit}, counting what is {why}").into()).collect();
+        (!limits.is_empty()).then_some(Overrun { kind: LimitKind::HeldQuota, limits })
+    }
+
+    const fn keeps_some(&self) -> bool {
+        self.kept.is_some() || !self.kept_own.is_empty()
     }
 }
 
@@ -50,8 +107,17 @@ impl<'a> QuotaLedger<'a> {
     /// The quota of a job's namespace as the state has it.
     pub(crate) fn of(state: &'a State, job: &JobKey) -> Self {
         let held = state.quota_of(&job.namespace).filter(|quota| quota.limit().is_some());
-        let held =
-            held.map(|quota| QuotaWithUse { quota, used: state.quota_use(&quota.spec.name), reserved: None });
+        let held = held.map(|quota| {
+            let used = state.quota_use(&quota.spec.name);
+            QuotaWithUse {
+                quota,
+                entitled: used.clone(),
+                used,
+                reserved: None,
+                kept: None,
+                kept_own: Vec::new(),
+            }
+        });
         Self { state, held, dispatches: DispatchLimit::awaited_by(state, job) }
     }
 
@@ -66,15 +132,37 @@ impl<'a> QuotaLedger<'a> {
         }
     }
 
-    /// Whether some of the quota is kept for jobs ahead.
-    pub(crate) fn has_holds(&self) -> bool {
-        self.held.as_ref().is_some_and(|held| held.reserved.is_some())
+    /// Leaves to instances with data what is kept for them. Only a system job passes that.
+    pub(crate) fn respect_kept(&mut self, job: &Job, all: Vec<KeptQuota>) {
+        let Some(held) = self.held.as_mut().filter(|_| job.kind() != JobKind::System) else { return };
+        for kept in all {
+            if kept.job != job.key() {
+                held.kept.get_or_insert_default().add(&kept.amounts);
+            } else if kept.is_down {
+                held.kept_own.push(kept);
+            } else {
+                held.entitled.add(&kept.amounts);
+            }
+        }
     }
 
-    /// Takes back [`Self::respect_holds`].
-    pub(crate) fn ignore_holds(&mut self) {
+    /// Lets any instance of the job use what is kept for its own. A finished plan has heeded those, in an order that it does not tell.
+    pub(crate) fn pool_own(&mut self) {
         if let Some(held) = &mut self.held {
-            held.reserved = None;
+            held.kept_own.drain(..).for_each(|kept| held.entitled.add(&kept.amounts));
+        }
+    }
+
+    /// Whether some of the quota is held for jobs ahead, or kept for instances.
+    pub(crate) fn has_holds(&self) -> bool {
+        self.held.as_ref().is_some_and(|held| held.reserved.is_some() || held.keeps_some())
+    }
+
+    /// Takes back [`Self::respect_holds`] and [`Self::respect_kept`].
+    pub(crate) fn ignore_holds(&mut self) {
+        self.pool_own();
+        if let Some(held) = &mut self.held {
+            (held.reserved, held.kept) = (None, None);
         }
     }
 
@@ -95,8 +183,8 @@ impl<'a> QuotaLedger<'a> {
         Name::from(self.held.as_ref().map_or("", |held| held.quota.spec.name.as_str()))
     }
 
-    /// Returns the limits that one more allocation of a group would exceed; none if it may be placed.
-    pub(crate) fn exceeded(&self, group: &TaskGroup) -> Option<Overrun> {
+    /// Returns the limits that the instance `index` of a group would exceed; none if it may be placed.
+    pub(crate) fn exceeded(&self, group: &TaskGroup, index: u32) -> Option<Overrun> {
         if let Some(limit) = self.reached_limit() {
             return Some(Overrun { kind: LimitKind::Concurrency, limits: vec![limit.reason()] });
         }
@@ -107,20 +195,23 @@ impl<'a> QuotaLedger<'a> {
             return held.exceeded_alone(&ask).or(Some(Overrun { kind: LimitKind::Quota, limits }));
         }
 
-        let mut taken = held.reserved.clone()?;
-        taken.add(&held.used);
-        let limits = held.quota.exceeded(&taken, &ask).into_iter();
-        let limits: Vec<Name> =
-            limits.map(|limit| format!("{limit}, counting what is held for a job ahead").into()).collect();
-        (!limits.is_empty()).then_some(Overrun { kind: LimitKind::HeldQuota, limits })
+        held.exceeded_beside_kept(group, index, &ask).or_else(|| {
+            let mut taken = held.reserved.clone()?;
+            taken.add(&held.used);
+            held.kept.iter().for_each(|kept| taken.add(kept));
+            held.exceeded_if_held(&taken, &ask, "held for a job ahead")
+        })
     }
 
-    /// Returns the limits that one more allocation of each of these groups would exceed.
-    pub(crate) fn exceeded_by_all<'g>(&self, groups: impl Iterator<Item = &'g TaskGroup>) -> Option<Overrun> {
+    /// Returns the limits that these instances would exceed together.
+    pub(crate) fn exceeded_by_all<'g>(
+        &self,
+        instances: impl Iterator<Item = (&'g TaskGroup, u32)>,
+    ) -> Option<Overrun> {
         let (mut ledger, mut together, mut first) = (self.clone(), QuotaUse::default(), None);
-        for group in groups {
-            first = first.or_else(|| ledger.exceeded(group));
-            ledger.take(group);
+        for (group, index) in instances {
+            first = first.or_else(|| ledger.exceeded(group, index));
+            ledger.take(group, index);
             together.add(&QuotaUse::of(group));
         }
 
@@ -129,10 +220,13 @@ impl<'a> QuotaLedger<'a> {
         held.and_then(|held| held.exceeded_alone(&together)).or(Some(first))
     }
 
-    /// Takes what a new allocation of a group counts.
-    pub(crate) fn take(&mut self, group: &TaskGroup) {
+    /// Takes what a new allocation of the job's instance `index` of a group counts.
+    pub(crate) fn take(&mut self, group: &TaskGroup, index: u32) {
         if let Some(held) = &mut self.held {
             held.used.add(&QuotaUse::of(group));
+            for kept in held.kept_own.extract_if(.., |kept| kept.is_for(group, index)) {
+                held.entitled.add(&kept.amounts);
+            }
         }
     }
 
@@ -162,7 +256,12 @@ impl<'a> QuotaLedger<'a> {
         let Some(group) = self.state.job_version(&plan.job, run.job_version) else { return };
         let Some(group) = group.group(&run.group) else { return };
         let new = run.placements.iter().filter(|placement| self.state.alloc(placement.id).is_none()).count();
-        (0..new).for_each(|_| self.take(group));
+        let Some(held) = &mut self.held else { return };
+        let ask = QuotaUse::of(group);
+        for _ in 0..new {
+            held.used.add(&ask);
+            held.entitled.add(&ask);
+        }
     }
 
     fn change(&mut self, alloc: &Alloc, change: fn(&mut QuotaUse, &QuotaUse)) {

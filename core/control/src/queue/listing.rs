@@ -8,7 +8,7 @@ use model::{
     Eval, EvalStatus, Hold, Job, JobKind, LimitKind, NodeId, Obstacle, Precedence, QuotaHold, QuotaUse,
     Timestamp, WaitReason,
 };
-use scheduler::{DependencyChecker, JointHold, UnmetDependency, join_holds, usable_holds};
+use scheduler::{DependencyChecker, JointHold, UnmetDependency, join_holds, kept_quota, usable_holds};
 use state::State;
 use state::tables::{HoldPurpose, Weighed};
 
@@ -99,7 +99,10 @@ fn current_limit(state: &State, job: &Job, eval: &Eval, group: &str) -> LimitKin
     let used = state.quota_use(&eval.quota);
     let fits = job.gang_of(group).is_none()
         && job.group(group).is_some_and(|group| quota.exceeded(&used, &QuotaUse::of(group)).is_empty());
-    let is_held = || state.quota_holds().any(|held| *held.quota == *eval.quota && held.job.key() != eval.job);
+    let is_held = || {
+        state.quota_holds().any(|held| *held.quota == *eval.quota && held.job.key() != eval.job)
+            || !kept_quota(state, |name| *name == *eval.quota).is_empty()
+    };
     if fits && is_held() { LimitKind::HeldQuota } else { LimitKind::Quota }
 }
 

@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use model::{Eval, EvalId, Job, JobKey, JobKind, Name, NodeId, QueueRole, QuotaHold, Timestamp};
+use scheduler::{KeptQuota, kept_quota};
 use state::tables::Weighed;
 use state::{State, Table};
 
@@ -84,6 +85,7 @@ pub struct Queue {
     pub(super) holders: Holders,
     /// The holds on quotas that are in force, each with the name of its quota.
     quota_holds: Vec<(Name, Arc<QuotaHold>)>,
+    kept_quota: Vec<KeptQuota>,
     /// With the index of the nodes that it was counted at.
     capacity: (u64, Capacity),
     deadlines: BTreeSet<(Timestamp, EvalId)>,
@@ -105,6 +107,12 @@ impl Queue {
         let released = self.quota_holds.iter().filter(|earlier| !quota_holds.contains(earlier));
         opened.limits.extend(released.map(|(quota, _)| Name::clone(quota)));
         self.quota_holds = quota_holds;
+        let kept_quota = if self.holders.all.is_empty() { Vec::new() } else { kept_quota(state, |_| true) };
+        if kept_quota != self.kept_quota {
+            let released = self.kept_quota.iter().filter(|earlier| !kept_quota.contains(earlier));
+            opened.limits.extend(released.map(|kept| Name::clone(&kept.quota)));
+            self.kept_quota = kept_quota;
+        }
 
         let has_stale_hold = (opened.narrowed && !self.quota_holds.is_empty())
             || self.holders.some_lack_slots(state)

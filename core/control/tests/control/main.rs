@@ -35,6 +35,7 @@ mod held_updates;
 mod holds;
 mod identities;
 mod introductions;
+mod kept_quota;
 mod late_results;
 mod launches;
 mod locks;

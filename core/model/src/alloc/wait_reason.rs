@@ -14,7 +14,7 @@ pub enum LimitKind {
     Quota,
     /// That quota, which would be too small even if nothing else ran.
     WholeQuota,
-    /// The part of that quota which is not held for a job ahead.
+    /// The part of that quota which is neither held for a job ahead nor kept for an instance with data.
     HeldQuota,
     /// The `max_concurrent` of the job's parent.
     Concurrency,
@@ -76,9 +76,9 @@ impl fmt::Display for WaitReason<'_> {
             Self::Limit(LimitKind::WholeQuota, figures) => {
                 write!(f, "it needs more than its whole quota ({figures})")
             }
-            Self::Limit(LimitKind::HeldQuota, _) => {
-                f.write_str("the rest of its quota is held for a job that is ahead in the queue")
-            }
+            Self::Limit(LimitKind::HeldQuota, _) => f.write_str(
+                "the rest of its quota is held for a job ahead in the queue, or for an instance with data",
+            ),
             Self::Limit(LimitKind::Concurrency, figures) => {
                 write!(f, "as many dispatches run as their job allows ({figures})")
             }

@@ -96,7 +96,9 @@ pub(crate) fn place_gang(placer: &mut Placer<'_>, gang: &GangRequest<'_>) -> Gan
 
     let mut base = placer.clone();
     gang.replaced.iter().for_each(|alloc| base.stop(alloc));
-    let required = gang.members[..gang.required].iter().map(|member| &gang.job.task_groups[member.group]);
+    let required = gang.members[..gang.required]
+        .iter()
+        .map(|member| (&gang.job.task_groups[member.group], member.request.index));
     if let Some(metric) = base.over_quota_with(required) {
         return (Vec::new(), Some((0, metric)));
     }

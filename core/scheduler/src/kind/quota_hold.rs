@@ -14,6 +14,7 @@ use super::hold::wanted;
 use crate::backfill::latest_end;
 use crate::cluster::Cluster;
 use crate::hold_plan::{UNKNOWN, plan_hold};
+use crate::kept_quota::kept_for_namespace;
 use crate::place::Placer;
 use crate::plan_builder::PlanBuilder;
 use crate::quota::holds_ahead;
@@ -53,6 +54,9 @@ pub(super) fn next_quota_hold(
     let mut placer = Placer::new(snapshot, Cluster::new(snapshot, job), job, eval, 0);
     placer.set_preemption(false);
     placer.ignore_quota();
+    let mut used = snapshot.quota_use(&quota.spec.name);
+    let kept = kept_for_namespace(snapshot, &job.namespace);
+    kept.iter().filter(|kept| kept.job != eval.job).for_each(|kept| used.add(&kept.amounts));
     let unplaced: usize = builder.failed.values().map(|metric| metric.coalesced_failures as usize + 1).sum();
     let (amounts, start) = wanted(scope, builder, outcomes).find_map(|request| {
         let mut amounts = QuotaUse::default();
@@ -61,7 +65,7 @@ pub(super) fn next_quota_hold(
         }
         let running = request.replaced.iter().filter(|alloc| !scope.batch && !alloc.is_terminal());
         running.filter_map(|alloc| alloc.task_group()).for_each(|group| amounts.remove(&QuotaUse::of(group)));
-        let start = latest_start(snapshot, quota, &amounts, now, earlier.is_some())?;
+        let start = latest_start(snapshot, quota, used.clone(), &amounts, now, earlier.is_some())?;
         // The quota is of no use to work that no node will take.
         plan_hold(&mut placer.clone(), &request, builder.hold.as_deref()).map(|_| (amounts, start))
     })?;
@@ -78,11 +82,11 @@ pub(super) fn next_quota_hold(
 fn latest_start(
     state: &State,
     quota: &Quota,
+    mut used: QuotaUse,
     wanted: &QuotaUse,
     now: Timestamp,
     is_held: bool,
 ) -> Option<Timestamp> {
-    let mut used = state.quota_use(&quota.spec.name);
     let fits = |used: &QuotaUse| quota.exceeded(used, wanted).is_empty();
     if fits(&used) {
         return Some(now);

@@ -13,7 +13,7 @@ const EXPLAINED: usize = 1_000;
 impl Placer<'_> {
     /// Returns the metrics of an allocation that [`Self::try_place`] did not place.
     pub(crate) fn obstructed(&mut self, job: &Arc<Job>, group: usize, index: u32) -> Box<AllocMetric> {
-        self.over_quota(&job.task_groups[group]).unwrap_or_else(|| {
+        self.over_quota(&job.task_groups[group], index).unwrap_or_else(|| {
             let spared = self.spared_for_revert(job, group, index);
             let mut metric = self.closing(spared.iter().copied(), |placer| placer.failure(job, group, index));
             if !spared.is_empty() {
@@ -53,17 +53,17 @@ impl Placer<'_> {
         Box::new(AllocMetric { pass, scores: Vec::new(), coalesced_failures: 0 })
     }
 
-    /// Returns the metrics of the failure if one more allocation of a group would exceed the namespace's quota.
-    pub(super) fn over_quota(&self, group: &TaskGroup) -> Option<Box<AllocMetric>> {
-        self.quota_failure(self.quota.exceeded(group))
+    /// Returns the metrics of the failure if the instance `index` of a group would exceed the namespace's quota.
+    pub(super) fn over_quota(&self, group: &TaskGroup, index: u32) -> Option<Box<AllocMetric>> {
+        self.quota_failure(self.quota.exceeded(group, index))
     }
 
-    /// The same for one allocation of each of these groups together.
+    /// The same for several instances together.
     pub(crate) fn over_quota_with<'g>(
         &self,
-        groups: impl Iterator<Item = &'g TaskGroup>,
+        instances: impl Iterator<Item = (&'g TaskGroup, u32)>,
     ) -> Option<Box<AllocMetric>> {
-        self.quota_failure(self.quota.exceeded_by_all(groups))
+        self.quota_failure(self.quota.exceeded_by_all(instances))
     }
 
     fn quota_failure(&self, overrun: Option<Overrun>) -> Option<Box<AllocMetric>> {

@@ -12,6 +12,7 @@ use super::request::Request;
 use super::tally::Verdict;
 use crate::held_room::{BindingHolds, Instances, too_slow_to_clear, usable_holds, yielding_room};
 use crate::kept_free::{Binding, KeptFree};
+use crate::kept_quota::kept_for_namespace;
 
 /// The room that a plan leaves to jobs that are ahead in the queue.
 #[derive(Debug, Clone, Default)]
@@ -50,6 +51,7 @@ impl Placer<'_> {
     pub(crate) fn respect_holds_and(&mut self, further: &BindingHolds, job: &Job, now: Timestamp) {
         let snapshot = self.snapshot();
         self.quota.respect_holds(job, self.eval.priority, now);
+        self.quota.respect_kept(job, kept_for_namespace(snapshot, &job.namespace));
         let binding = BindingHolds::of(snapshot, job, self.eval.priority, now);
         let rows = binding.rooms().chain(further.rooms()).filter_map(|(room, binding)| {
             Some((self.cluster.row(room.node)?, KeptFree::of(snapshot, room, binding)?))

@@ -17,7 +17,7 @@ use super::tally::Verdict;
 use crate::assign::take_room;
 use crate::growth::{data_holders, is_dropped, is_larger, is_replaced};
 use crate::held_room::{usable_holds, yields_to};
-use crate::reconcile::{is_auto_revert, revert_target};
+use crate::reconcile::{current_revert_target, is_auto_revert};
 use crate::usage::NodeUse;
 
 /// The version that would restore the job's stable one, and where a plan leaves the instances that it would replace.
@@ -213,8 +213,7 @@ impl Placer<'_> {
 
 /// Returns the allocations with disks on a node that `auto_revert` may replace, each with the group that it would have then.
 fn owed_to_revert<'a>(state: &'a State, job: &Job, node: NodeId) -> Owed<'a> {
-    let active = state.latest_deployment(&job.key()).filter(|latest| latest.status.is_active());
-    let Some(stable) = revert_target(state, job, active.map(AsRef::as_ref)) else { return Owed::new() };
+    let Some(stable) = current_revert_target(state, job) else { return Owed::new() };
     let holders = data_holders(state, stable).into_iter().filter(|alloc| alloc.node == node);
     holders.filter_map(|alloc| Some((alloc.id, (stable.group(&alloc.group)?, alloc.index)))).collect()
 }

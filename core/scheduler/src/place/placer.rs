@@ -305,7 +305,7 @@ impl<'a> Placer<'a> {
         group: usize,
         request: &mut Request,
     ) -> Option<Placed> {
-        if self.quota.exceeded(&job.task_groups[group]).is_some()
+        if self.quota.exceeded(&job.task_groups[group], request.index).is_some()
             || self.awaits_home(job, group, request).is_some()
         {
             return None;
@@ -386,7 +386,7 @@ impl<'a> Placer<'a> {
     ) -> Result<Placed, Rejection> {
         request.id = self.next_id();
         request.preferred = Some(node);
-        let over_quota = self.over_quota(&job.task_groups[group]);
+        let over_quota = self.over_quota(&job.task_groups[group], request.index);
         let (pass, cluster) = self.pass(job, group, request.index);
         let Some(row) = cluster.row(node) else { return Err(Rejection::Filtered) };
         let chosen = match pass.verdict(row) {
@@ -451,7 +451,7 @@ impl<'a> Placer<'a> {
         let fitted_before = cfg!(debug_assertions) && self.cluster.fits(row);
         self.cluster.add(row, &claim);
         debug_assert!(!fitted_before || self.cluster.fits(row));
-        self.quota.take(task_group);
+        self.quota.take(task_group, index);
         self.cluster.mount(row, request.id, job, task_group, request.index);
         let node = self.cluster.id(row);
         let name = self.passes.get(&(job.version, group)).map(|pass| pass.counted().group().clone());

@@ -161,6 +161,12 @@ pub(crate) fn revert_target<'a>(
     state.last_stable(&job.key(), job.version).filter(|_| reverts || is_auto_revert(state, job))
 }
 
+/// The same for the deployment that the state has.
+pub(crate) fn current_revert_target<'a>(state: &'a State, job: &Job) -> Option<&'a Arc<Job>> {
+    let active = state.latest_deployment(&job.key()).filter(|latest| latest.status.is_active());
+    revert_target(state, job, active.map(AsRef::as_ref))
+}
+
 /// The sentence about a deployment that runs.
 pub(crate) fn describe(deployment: &Deployment) -> &'static str {
     if !deployment.requires_promotion() {

@@ -27,7 +27,8 @@ mod verdicts;
 
 pub(crate) use cut_off::{accept_late_results, await_own_stops, follow_own_stops, record_shortenings};
 pub(crate) use deployments::{
-    Deployments, awaits_group, describe, is_auto_revert, is_joining, join, revert_target, settle,
+    Deployments, awaits_group, current_revert_target, describe, is_auto_revert, is_joining, join,
+    revert_target, settle,
 };
 pub(crate) use disconnect::{follow_lost_after, follow_new_rules, is_superseded};
 pub(crate) use followup::Followups;

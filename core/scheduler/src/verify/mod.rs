@@ -18,6 +18,7 @@ use crate::evicted_gangs::evict_whole_gangs;
 use crate::feasible::{DistinctHosts, DistinctProperty, GroupFilter, Mounts, in_scope};
 use crate::held_room::BindingHolds;
 use crate::kept_free::{KeptFree, beside, has_hardware};
+use crate::kept_quota::kept_for_namespace;
 use crate::lazy_use::LazyUse;
 use crate::quota::QuotaLedger;
 use crate::shared_ports::SharedPorts;
@@ -202,6 +203,8 @@ impl<'a> Verifier<'a> {
         quota.expect(&plan.job, in_flight);
         if let Some(job) = state.job(&plan.job) {
             quota.respect_holds(job, plan.priority, state.now);
+            quota.respect_kept(job, kept_for_namespace(state, &job.namespace));
+            quota.pool_own();
         }
         let mut leaving: BTreeMap<NodeId, Vec<&Alloc>> = BTreeMap::new();
         for alloc in each.into_iter().filter_map(|id| state.alloc(id)) {
@@ -254,10 +257,10 @@ impl<'a> Verifier<'a> {
             }
             let ask = GroupAsk::of(group);
             for placement in &run.placements {
-                if self.quota.exceeded(group).is_some() {
+                if self.quota.exceeded(group, placement.index).is_some() {
                     return false;
                 }
-                self.quota.take(group);
+                self.quota.take(group, placement.index);
                 placed.push(Incoming { job, group, ask, placement });
             }
         }
@@ -282,7 +285,7 @@ impl<'a> Verifier<'a> {
     /// Large plans get here only if [`Self::takes_all`] says no. A new check of a node belongs in [`Self::has_room`], which
     /// both ask; any other also needs a line in `takes_all`, and a case in `seeded` of the tests.
     fn rule(&mut self, job: &Job, task_group: &TaskGroup, placement: &Placement) -> Ruling {
-        if self.quota.exceeded(task_group).is_some() {
+        if self.quota.exceeded(task_group, placement.index).is_some() {
             return Ruling::Rejected;
         }
         let ruling = self.find_room(job, task_group, placement);
@@ -291,7 +294,7 @@ impl<'a> Verifier<'a> {
             Ruling::Repaired(node, _) => node,
             Ruling::Rejected => return ruling,
         };
-        self.quota.take(task_group);
+        self.quota.take(task_group, placement.index);
         self.csi.take(placement.id, node, job, task_group, placement.index);
         ruling
     }

@@ -1,0 +1,139 @@
+//! The quota of instances with data that will start again, or may go back to a larger version.
+
+use model::{ClientStatus, DeploymentStatus, Job, LimitKind, Nanos, WaitReason};
+
+use crate::farm::{Farm, as_service, cpu_only};
+use crate::quotas::{allow, hold};
+use crate::resizes::{application, databases, submit};
+use crate::returns::{BOTH, last_deployment, play};
+use crate::reverts::{as_gang, cache, database, fail, idle, reverting, rivals, start};
+use crate::servers::register;
+use crate::twins::Twins;
+
+/// The memory of one allocation of the testkit.
+const UNIT_MB: i64 = 256;
+
+/// Has each allocation of the first group count as so many units.
+fn weighing(mut job: Job, units: i64) -> Job {
+    job.task_groups[0].tasks[0].resources.as_mut().expect("set by the testkit").memory_mb = units * UNIT_MB;
+    job
+}
+
+fn db(units: i64) -> Job {
+    weighing(database((1, 100)), units)
+}
+
+/// Runs a job within a quota of four units.
+fn within_quota(job: Job) -> Twins {
+    let (mut twins, _) = start(job);
+    allow(&mut twins.cluster, 4 * UNIT_MB);
+    hold(&mut twins.cluster, "team");
+    twins
+}
+
+/// Submits work that wants all of the quota that is or becomes free.
+fn add_backlog(twins: &mut Twins) {
+    register(&mut twins.cluster, cpu_only("rival", 8), 9_000);
+}
+
+fn crash(twins: &mut Twins, group: &str) {
+    let alloc = twins.live().into_iter().find(|alloc| &*alloc.group == group);
+    twins.end(&alloc.expect("it runs"), true);
+    idle(twins);
+}
+
+#[test]
+fn waiting_work_does_not_take_it_after_a_crash() {
+    let others = [cpu_only("rival", 8), as_service(cpu_only("rival", 8))];
+    for (job, other) in [db(3), as_gang(db(3))].iter().flat_map(|job| others.iter().map(move |it| (job, it)))
+    {
+        let mut twins = within_quota(job.clone());
+        register(&mut twins.cluster, Job { priority: 55, ..other.clone() }, 9_000);
+        crash(&mut twins, "db");
+        play(&mut twins, &BOTH, 60);
+        assert_eq!((databases(&twins), rivals(&twins)), (vec![0], 1));
+    }
+}
+
+#[test]
+fn the_queue_calls_it_held() {
+    let mut twins = within_quota(db(3));
+    add_backlog(&mut twins);
+    crash(&mut twins, "db");
+    let queue = control::queue::queues(&twins.cluster.state, twins.cluster.now);
+    let reasons: Vec<_> = queue.into_values().flatten().map(|waiting| waiting.reason).collect();
+    assert!(matches!(reasons[..], [WaitReason::Limit(LimitKind::HeldQuota, _)]), "{reasons:?}");
+}
+
+#[test]
+fn the_rest_of_its_own_job_does_not_take_it() {
+    let version = |dbs, webs| weighing(application((dbs, 100), (webs, 100), 0), 3);
+    for larger in [version(1, 4), version(2, 1)] {
+        let mut twins = within_quota(version(1, 1));
+        submit(&mut twins, larger);
+        crash(&mut twins, "db");
+        play(&mut twins, &BOTH, 120);
+        let live = twins.live();
+        assert!(live.iter().any(|alloc| (&*alloc.group, alloc.index) == ("db", 0)));
+    }
+}
+
+#[test]
+fn it_is_free_once_the_instance_will_not_return() {
+    let mut twins = within_quota(db(3));
+    add_backlog(&mut twins);
+    crash(&mut twins, "db");
+    twins.stop();
+    idle(&mut twins);
+    assert_eq!(rivals(&twins), 4);
+}
+
+#[test]
+fn two_that_a_lowered_quota_cannot_both_take_do_not_keep_each_other_out() {
+    let mut twins = within_quota(db(2));
+    register(&mut twins.cluster, weighing(cache((1, 100)), 2), 9_000);
+    play(&mut twins, &BOTH, 20);
+    crash(&mut twins, "db");
+    crash(&mut twins, "cache");
+    allow(&mut twins.cluster, 3 * UNIT_MB);
+    play(&mut twins, &BOTH, 60);
+    assert_eq!(twins.live().len(), 1);
+}
+
+#[test]
+fn it_is_kept_for_a_revert_until_the_smaller_version_has_succeeded() {
+    for succeeds in [true, false] {
+        let mut twins = within_quota(reverting(db(3)));
+        let old = twins.live();
+        add_backlog(&mut twins);
+        submit(&mut twins, reverting(db(1)));
+        twins.end(&old[0], false);
+        idle(&mut twins);
+        assert_eq!(rivals(&twins), 1);
+
+        if !succeeds {
+            fail(&mut twins).expect("it is active");
+        }
+        play(&mut twins, &BOTH, 100);
+        let (version, expected) = if succeeds { (1, 3) } else { (2, 1) };
+        assert_eq!(
+            (last_deployment(&twins), rivals(&twins)),
+            ((version, DeploymentStatus::Successful), expected)
+        );
+    }
+}
+
+#[test]
+fn a_larger_version_of_an_instance_that_is_down_goes_ahead_of_older_work() {
+    let mut farm = Farm::new(&[1]);
+    allow(&mut farm.cluster, 4 * UNIT_MB);
+    hold(&mut farm.cluster, "team");
+    farm.submit(db(1));
+    ["a", "b", "c", "d", "e"].into_iter().for_each(|id| farm.submit(cpu_only(id, 1)));
+    farm.end(&farm.live("app"), ClientStatus::Failed);
+    farm.submit(db(3));
+    farm.pass(Nanos::from_mins(1));
+
+    ["a", "b"].into_iter().for_each(|id| farm.finish(id));
+    farm.expect("app c", "d e");
+}
