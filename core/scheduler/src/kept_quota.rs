@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use model::{Alloc, JobKey, Name, QuotaUse, TaskGroup};
+use model::{Alloc, Job, JobKey, Name, QuotaUse, TaskGroup};
 use state::State;
 use state::tables::{ActiveHold, HoldPurpose};
 
@@ -13,41 +13,66 @@ use crate::held_room::usable_holds;
 use crate::quota::KeptQuota;
 use crate::reconcile::current_revert_target;
 
-/// Returns what is kept of the quotas for which `is_meant` holds, once for each instance.
+/// Returns what is kept of the quotas for which `is_meant` holds.
 pub fn kept_quota(state: &State, is_meant: impl Fn(&str) -> bool) -> Vec<KeptQuota> {
     if !state.quotas().any(|quota| is_meant(&quota.spec.name)) {
         return Vec::new();
     }
 
-    let mut by_instance = BTreeMap::<(JobKey, Name, u32), KeptQuota>::new();
+    let mut by_job = BTreeMap::<JobKey, Vec<ActiveHold<'_>>>::new();
     for held in usable_holds(state).filter(ActiveHold::guards_data) {
-        let quota = state.quota_of(&held.job.namespace).map(|quota| quota.spec.name.as_str());
-        let Some(quota) = quota.filter(|quota| is_meant(quota)) else { continue };
-        let mut keep = |last: &Alloc, needed: &TaskGroup, is_down: bool| {
-            let (job, group, index) = (held.job.key(), Name::clone(&last.group), last.index);
-            let kept = by_instance.entry((job.clone(), group.clone(), index)).or_insert_with(|| KeptQuota {
-                quota: Name::from(quota),
-                job,
-                group,
-                index,
-                amounts: QuotaUse::default(),
-                is_down: false,
-            });
-            let mut further = beyond_use(last, needed);
-            further.remove(&kept.amounts);
-            kept.amounts.add(&further);
-            kept.is_down |= is_down;
+        by_job.entry(held.job.key()).or_default().push(held);
+    }
+    let mut all = Vec::new();
+    for (job, holds) in by_job {
+        let Some(quota) = state.quota_of(&job.namespace).filter(|quota| is_meant(&quota.spec.name)) else {
+            continue;
+        };
+        let quota = Name::from(quota.spec.name.as_str());
+        let mut keep = |instance, amounts| {
+            all.push(KeptQuota { quota: quota.clone(), job: job.clone(), instance, amounts })
         };
 
-        if let HoldPurpose::Interrupted(last) = held.purpose {
-            last.task_group().into_iter().for_each(|group| keep(last, group, true));
-        } else if let Some(stable) = current_revert_target(state, held.job) {
-            for last in data_holders(state, stable) {
-                stable.group(&last.group).into_iter().for_each(|group| keep(&last, group, false));
+        let (mut for_restarts, mut stable) = (QuotaUse::default(), None);
+        for held in holds {
+            if let HoldPurpose::Interrupted(last) = held.purpose {
+                let amounts = last.task_group().map_or_default(|group| beyond_use(last, group));
+                for_restarts.add(&amounts);
+                keep(Some((Name::clone(&last.group), last.index)), amounts);
+            } else {
+                stable = current_revert_target(state, held.job);
             }
         }
+        if let Some(stable) = stable {
+            let mut amounts = for_revert(state, stable);
+            amounts.remove(&for_restarts);
+            keep(None, amounts);
+        }
     }
-    by_instance.into_values().filter(|kept| kept.amounts != QuotaUse::default()).collect()
+    all.retain(|kept| kept.amounts != QuotaUse::default());
+    all
+}
+
+/// Returns what the instances with data lack for the version `stable`, less what the rest of their job would give back.
+fn for_revert(state: &State, stable: &Job) -> QuotaUse {
+    let mut of_instances = QuotaUse::default();
+    for last in data_holders(state, stable) {
+        of_instances.add(&stable.group(&last.group).map_or_default(|group| beyond_use(&last, group)));
+    }
+
+    let mut of_job = QuotaUse::default();
+    for group in stable.task_groups.iter() {
+        let ask = QuotaUse::of(group);
+        (0..group.count).for_each(|_| of_job.add(&ask));
+    }
+    let key = stable.key();
+    let counted = state.allocs_of_job(&key).filter(|alloc| !alloc.client_terminal());
+    counted.filter_map(|alloc| alloc.task_group()).for_each(|group| of_job.remove(&QuotaUse::of(group)));
+
+    let mut returned = of_instances.clone();
+    returned.remove(&of_job);
+    of_instances.remove(&returned);
+    of_instances
 }
 
 /// Returns what is kept of the quota of a namespace.

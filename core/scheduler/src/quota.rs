@@ -22,22 +22,20 @@ pub(crate) struct QuotaLedger<'a> {
     dispatches: Option<DispatchLimit>,
 }
 
-/// A part of a quota that is kept for one instance of a service.
+/// A part of a quota that is kept for a service.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct KeptQuota {
     /// The name of the quota.
     pub quota: Name,
     pub(crate) job: JobKey,
-    pub(crate) group: Name,
-    pub(crate) index: u32,
+    /// The group and index of the instance that will start again. None for a revert, whose part any of the job's groups may use.
+    pub(crate) instance: Option<(Name, u32)>,
     pub(crate) amounts: QuotaUse,
-    /// Whether the instance has ended. What it only needs for a revert is free for the rest of its job, which would go back too.
-    pub(crate) is_down: bool,
 }
 
 impl KeptQuota {
-    fn is_for(&self, group: &TaskGroup, index: u32) -> bool {
-        self.index == index && *self.group == *group.name
+    fn is_for(&self, group: &TaskGroup, heir_of: Option<u32>) -> bool {
+        self.instance.as_ref().is_some_and(|(name, index)| Some(*index) == heir_of && **name == *group.name)
     }
 }
 
@@ -64,14 +62,20 @@ impl QuotaWithUse<'_> {
         (!limits.is_empty()).then_some(Overrun { kind: LimitKind::WholeQuota, limits })
     }
 
-    /// Returns the limits that an instance would exceed if those ran for which some of the quota is kept.
-    fn exceeded_beside_kept(&self, group: &TaskGroup, index: u32, ask: &QuotaUse) -> Option<Overrun> {
+    /// Returns the limits that an allocation would exceed beside what is kept. Of each resource, the use may reach the limit less what is
+    /// kept for others, or the entitlement if that is more.
+    fn exceeded_beside_kept(
+        &self,
+        group: &TaskGroup,
+        heir_of: Option<u32>,
+        ask: &QuotaUse,
+    ) -> Option<Overrun> {
         if !self.keeps_some() {
             return None;
         }
         let (mut entitled, mut taken) = (self.entitled.clone(), self.kept.clone().unwrap_or_default());
         for kept in &self.kept_own {
-            if kept.is_for(group, index) { &mut entitled } else { &mut taken }.add(&kept.amounts);
+            if kept.is_for(group, heir_of) { &mut entitled } else { &mut taken }.add(&kept.amounts);
         }
 
         // Only the part of the request beyond the entitlement is judged.
@@ -138,7 +142,7 @@ impl<'a> QuotaLedger<'a> {
         for kept in all {
             if kept.job != job.key() {
                 held.kept.get_or_insert_default().add(&kept.amounts);
-            } else if kept.is_down {
+            } else if kept.instance.is_some() {
                 held.kept_own.push(kept);
             } else {
                 held.entitled.add(&kept.amounts);
@@ -183,8 +187,9 @@ impl<'a> QuotaLedger<'a> {
         Name::from(self.held.as_ref().map_or("", |held| held.quota.spec.name.as_str()))
     }
 
-    /// Returns the limits that the instance `index` of a group would exceed; none if it may be placed.
-    pub(crate) fn exceeded(&self, group: &TaskGroup, index: u32) -> Option<Overrun> {
+    /// Returns the limits that one more allocation of a group would exceed; none if it may be placed. It gets what is kept for the
+    /// instance that it is the `heir_of`.
+    pub(crate) fn exceeded(&self, group: &TaskGroup, heir_of: Option<u32>) -> Option<Overrun> {
         if let Some(limit) = self.reached_limit() {
             return Some(Overrun { kind: LimitKind::Concurrency, limits: vec![limit.reason()] });
         }
@@ -195,7 +200,7 @@ impl<'a> QuotaLedger<'a> {
             return held.exceeded_alone(&ask).or(Some(Overrun { kind: LimitKind::Quota, limits }));
         }
 
-        held.exceeded_beside_kept(group, index, &ask).or_else(|| {
+        held.exceeded_beside_kept(group, heir_of, &ask).or_else(|| {
             let mut taken = held.reserved.clone()?;
             taken.add(&held.used);
             held.kept.iter().for_each(|kept| taken.add(kept));
@@ -203,15 +208,15 @@ impl<'a> QuotaLedger<'a> {
         })
     }
 
-    /// Returns the limits that these instances would exceed together.
+    /// Returns the limits that such allocations would exceed together.
     pub(crate) fn exceeded_by_all<'g>(
         &self,
-        instances: impl Iterator<Item = (&'g TaskGroup, u32)>,
+        instances: impl Iterator<Item = (&'g TaskGroup, Option<u32>)>,
     ) -> Option<Overrun> {
         let (mut ledger, mut together, mut first) = (self.clone(), QuotaUse::default(), None);
-        for (group, index) in instances {
-            first = first.or_else(|| ledger.exceeded(group, index));
-            ledger.take(group, index);
+        for (group, heir_of) in instances {
+            first = first.or_else(|| ledger.exceeded(group, heir_of));
+            ledger.take(group, heir_of);
             together.add(&QuotaUse::of(group));
         }
 
@@ -220,11 +225,11 @@ impl<'a> QuotaLedger<'a> {
         held.and_then(|held| held.exceeded_alone(&together)).or(Some(first))
     }
 
-    /// Takes what a new allocation of the job's instance `index` of a group counts.
-    pub(crate) fn take(&mut self, group: &TaskGroup, index: u32) {
+    /// Takes what a new allocation of a group counts.
+    pub(crate) fn take(&mut self, group: &TaskGroup, heir_of: Option<u32>) {
         if let Some(held) = &mut self.held {
             held.used.add(&QuotaUse::of(group));
-            for kept in held.kept_own.extract_if(.., |kept| kept.is_for(group, index)) {
+            for kept in held.kept_own.extract_if(.., |kept| kept.is_for(group, heir_of)) {
                 held.entitled.add(&kept.amounts);
             }
         }

@@ -49,9 +49,9 @@ impl Holders {
 
     /// Whether a state has exactly these holds.
     pub(super) fn are_of(&self, state: &State) -> bool {
-        let known = self.all.iter().map(|holder| Arc::as_ptr(&holder.hold));
+        let known = self.all.iter().map(|holder| (Arc::as_ptr(&holder.hold), holder.precedence));
         self.sticky == state.config.queue().fair_share
-            && known.eq(usable_holds(state).map(|held| Arc::as_ptr(held.hold)))
+            && known.eq(usable_holds(state).map(|held| (Arc::as_ptr(held.hold), held.precedence)))
     }
 
     /// Whether room is held for a dispatched job that lacks a slot of its parent.
@@ -62,12 +62,13 @@ impl Holders {
     /// Returns the nodes on which others may get more under `next`.
     pub(super) fn released_by(&self, next: &Self) -> Vec<NodeId> {
         let mut released = Vec::new();
-        for Holder { job, hold, .. } in &self.all {
+        for Holder { job, hold, precedence, .. } in &self.all {
             // A job can have several holds, as while a superseded evaluation awaits its cancellation.
             let successors: Vec<_> = next
                 .all
                 .iter()
                 .filter(|holder| holder.job == *job && holder.hold.latest_start <= hold.latest_start)
+                .filter(|holder| holder.precedence <= *precedence)
                 .collect();
             let rooms = hold
                 .nodes

@@ -5,7 +5,7 @@ use model::{ClientStatus, DeploymentStatus, Job, LimitKind, Nanos, WaitReason};
 use crate::farm::{Farm, as_service, cpu_only};
 use crate::quotas::{allow, hold};
 use crate::resizes::{application, databases, submit};
-use crate::returns::{BOTH, last_deployment, play};
+use crate::returns::{BOTH, last_deployment, play, update};
 use crate::reverts::{as_gang, cache, database, fail, idle, reverting, rivals, start};
 use crate::servers::register;
 use crate::twins::Twins;
@@ -136,4 +136,27 @@ fn a_larger_version_of_an_instance_that_is_down_goes_ahead_of_older_work() {
 
     ["a", "b"].into_iter().for_each(|id| farm.finish(id));
     farm.expect("app c", "d e");
+}
+
+#[test]
+fn what_a_release_has_moved_to_another_group_is_not_kept_as_well() {
+    let version = |units, webs| reverting(weighing(application((1, 100), (webs, 100), 0), units));
+    let mut twins = within_quota(version(2, 1));
+    let old = twins.live().into_iter().find(|alloc| &*alloc.group == "db").expect("it runs");
+    submit(&mut twins, version(1, 2));
+    twins.end(&old, false);
+    idle(&mut twins);
+
+    add_backlog(&mut twins);
+    assert_eq!((twins.live().len(), rivals(&twins)), (4, 1));
+}
+
+#[test]
+fn a_canary_does_not_take_it() {
+    let mut twins = within_quota(db(3));
+    crash(&mut twins, "db");
+    update(&mut twins.job).canary = 1;
+    twins.edit();
+    play(&mut twins, &BOTH, 60);
+    assert_eq!(databases(&twins), [0]);
 }

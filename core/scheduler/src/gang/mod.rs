@@ -98,7 +98,7 @@ pub(crate) fn place_gang(placer: &mut Placer<'_>, gang: &GangRequest<'_>) -> Gan
     gang.replaced.iter().for_each(|alloc| base.stop(alloc));
     let required = gang.members[..gang.required]
         .iter()
-        .map(|member| (&gang.job.task_groups[member.group], member.request.index));
+        .map(|member| (&gang.job.task_groups[member.group], Some(member.request.index)));
     if let Some(metric) = base.over_quota_with(required) {
         return (Vec::new(), Some((0, metric)));
     }
@@ -264,7 +264,7 @@ impl<'a> Trial<'a> {
     fn failure(&mut self, gang: &GangRequest<'_>) -> Option<(usize, Box<AllocMetric>)> {
         let position = self.stuck?;
         let Member { group, request } = &gang.members[position];
-        Some((position, self.placer.obstructed(&self.job, *group, request.index)))
+        Some((position, self.placer.obstructed(&self.job, *group, request)))
     }
 
     fn accept(mut self, placer: &mut Placer<'a>, gang: &GangRequest<'_>) -> GangPlacement {

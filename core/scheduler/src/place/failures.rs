@@ -5,6 +5,7 @@ use std::sync::Arc;
 use model::{AllocMetric, Job, Obstacle, PassMetrics, TaskGroup};
 
 use super::placer::Placer;
+use super::request::Request;
 use crate::quota::Overrun;
 
 /// Failed groups of an evaluation that name their near misses: each takes a look at all nodes, and room in the log.
@@ -12,8 +13,9 @@ const EXPLAINED: usize = 1_000;
 
 impl Placer<'_> {
     /// Returns the metrics of an allocation that [`Self::try_place`] did not place.
-    pub(crate) fn obstructed(&mut self, job: &Arc<Job>, group: usize, index: u32) -> Box<AllocMetric> {
-        self.over_quota(&job.task_groups[group], index).unwrap_or_else(|| {
+    pub(crate) fn obstructed(&mut self, job: &Arc<Job>, group: usize, request: &Request) -> Box<AllocMetric> {
+        let index = request.index;
+        self.over_quota(&job.task_groups[group], request).unwrap_or_else(|| {
             let spared = self.spared_for_revert(job, group, index);
             let mut metric = self.closing(spared.iter().copied(), |placer| placer.failure(job, group, index));
             if !spared.is_empty() {
@@ -53,15 +55,15 @@ impl Placer<'_> {
         Box::new(AllocMetric { pass, scores: Vec::new(), coalesced_failures: 0 })
     }
 
-    /// Returns the metrics of the failure if the instance `index` of a group would exceed the namespace's quota.
-    pub(super) fn over_quota(&self, group: &TaskGroup, index: u32) -> Option<Box<AllocMetric>> {
-        self.quota_failure(self.quota.exceeded(group, index))
+    /// Returns the metrics of the failure if one more allocation of a group would exceed the namespace's quota.
+    pub(super) fn over_quota(&self, group: &TaskGroup, request: &Request) -> Option<Box<AllocMetric>> {
+        self.quota_failure(self.quota.exceeded(group, request.heir_of(group)))
     }
 
     /// The same for several instances together.
     pub(crate) fn over_quota_with<'g>(
         &self,
-        instances: impl Iterator<Item = (&'g TaskGroup, u32)>,
+        instances: impl Iterator<Item = (&'g TaskGroup, Option<u32>)>,
     ) -> Option<Box<AllocMetric>> {
         self.quota_failure(self.quota.exceeded_by_all(instances))
     }

@@ -281,7 +281,7 @@ impl<'a> Placer<'a> {
         group: usize,
         request: &mut Request,
     ) -> Result<Placed, Box<AllocMetric>> {
-        self.try_place(job, group, request).ok_or_else(|| self.obstructed(job, group, request.index))
+        self.try_place(job, group, request).ok_or_else(|| self.obstructed(job, group, request))
     }
 
     /// Like [`Self::place`], without the work of explaining a failure.
@@ -305,7 +305,8 @@ impl<'a> Placer<'a> {
         group: usize,
         request: &mut Request,
     ) -> Option<Placed> {
-        if self.quota.exceeded(&job.task_groups[group], request.index).is_some()
+        let task_group = &job.task_groups[group];
+        if self.quota.exceeded(task_group, request.heir_of(task_group)).is_some()
             || self.awaits_home(job, group, request).is_some()
         {
             return None;
@@ -386,7 +387,7 @@ impl<'a> Placer<'a> {
     ) -> Result<Placed, Rejection> {
         request.id = self.next_id();
         request.preferred = Some(node);
-        let over_quota = self.over_quota(&job.task_groups[group], request.index);
+        let over_quota = self.over_quota(&job.task_groups[group], request);
         let (pass, cluster) = self.pass(job, group, request.index);
         let Some(row) = cluster.row(node) else { return Err(Rejection::Filtered) };
         let chosen = match pass.verdict(row) {
@@ -451,7 +452,7 @@ impl<'a> Placer<'a> {
         let fitted_before = cfg!(debug_assertions) && self.cluster.fits(row);
         self.cluster.add(row, &claim);
         debug_assert!(!fitted_before || self.cluster.fits(row));
-        self.quota.take(task_group, index);
+        self.quota.take(task_group, request.heir_of(task_group));
         self.cluster.mount(row, request.id, job, task_group, request.index);
         let node = self.cluster.id(row);
         let name = self.passes.get(&(job.version, group)).map(|pass| pass.counted().group().clone());

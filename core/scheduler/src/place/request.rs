@@ -22,9 +22,14 @@ pub(crate) struct Request {
 }
 
 impl Request {
-    /// Returns a test for whether it takes over from an allocation of its job that has ended. Only a volume ties a canary to that node.
+    /// Returns the instance whose place it takes. A canary is one more, unless it shares a sticky volume with its instance.
+    pub(crate) fn heir_of(&self, group: &TaskGroup) -> Option<u32> {
+        (!self.is_canary || group.sticky_volumes().next().is_some()).then_some(self.index)
+    }
+
+    /// Returns a test for whether it takes over from an allocation of its job that has ended.
     pub(crate) fn takes_over<'g>(&self, group: &'g TaskGroup) -> impl Fn(&Alloc) -> bool + use<'g> {
-        let (index, is_heir) = (self.index, !self.is_canary || group.sticky_volumes().next().is_some());
-        move |alloc| is_heir && alloc.index == index && *alloc.group == *group.name
+        let index = self.heir_of(group);
+        move |alloc| Some(alloc.index) == index && *alloc.group == *group.name
     }
 }

@@ -257,10 +257,10 @@ impl<'a> Verifier<'a> {
             }
             let ask = GroupAsk::of(group);
             for placement in &run.placements {
-                if self.quota.exceeded(group, placement.index).is_some() {
+                if self.quota.exceeded(group, None).is_some() {
                     return false;
                 }
-                self.quota.take(group, placement.index);
+                self.quota.take(group, None);
                 placed.push(Incoming { job, group, ask, placement });
             }
         }
@@ -285,7 +285,7 @@ impl<'a> Verifier<'a> {
     /// Large plans get here only if [`Self::takes_all`] says no. A new check of a node belongs in [`Self::has_room`], which
     /// both ask; any other also needs a line in `takes_all`, and a case in `seeded` of the tests.
     fn rule(&mut self, job: &Job, task_group: &TaskGroup, placement: &Placement) -> Ruling {
-        if self.quota.exceeded(task_group, placement.index).is_some() {
+        if self.quota.exceeded(task_group, None).is_some() {
             return Ruling::Rejected;
         }
         let ruling = self.find_room(job, task_group, placement);
@@ -294,7 +294,7 @@ impl<'a> Verifier<'a> {
             Ruling::Repaired(node, _) => node,
             Ruling::Rejected => return ruling,
         };
-        self.quota.take(task_group, placement.index);
+        self.quota.take(task_group, None);
         self.csi.take(placement.id, node, job, task_group, placement.index);
         ruling
     }
