@@ -12,7 +12,7 @@
 //! 1. `parallel`, `usage`, `fits`, `reason`, `in_flight`, `options`, `dispatch_limit`, `backfill`, `quota`, `triggers`, `plain`,
 //!    `evicted_gangs`, `endings`
 //! 2. `reconcile`, `dependency`, `feasible`, `rank`, `assign_task`, `assign`
-//! 3. `shared_ports`, `candidate_set`, `sparse`, `lazy_use`, `held_room`, `kept_quota`, `cluster`, `device_survey`
+//! 3. `shared_ports`, `candidate_set`, `sparse`, `lazy_use`, `held_room`, `kept_quota`, `newcomers`, `cluster`, `device_survey`
 //! 4. `place`, `gang`, `hold_plan`, `plan_builder`, `kind`
 //! 5. `schedule`, `explain`, `relocate`, `verify`
 //!
@@ -45,6 +45,7 @@ mod kept_free;
 mod kept_quota;
 mod kind;
 mod lazy_use;
+mod newcomers;
 mod options;
 mod parallel;
 mod place;

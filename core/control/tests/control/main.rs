@@ -42,6 +42,7 @@ mod locks;
 mod losses;
 mod mesh;
 mod missed_updates;
+mod newcomers;
 mod notices;
 mod older_pushes;
 mod older_reports;

@@ -295,7 +295,7 @@ fn the_hold_counts_on_no_more_of_that_work_than_it_must() {
 }
 
 /// Returns `db` with one instance on each of two nodes, of which the first has got the version `new`, and the nodes of both.
-fn half_released(old: Job, new: Job) -> (Twins, [NodeId; 2]) {
+pub(crate) fn half_released(old: Job, new: Job) -> (Twins, [NodeId; 2]) {
     let (mut twins, _) = start(reverting(old));
     play(&mut twins, &BOTH, 20);
     submit(&mut twins, reverting(new));
@@ -305,12 +305,12 @@ fn half_released(old: Job, new: Job) -> (Twins, [NodeId; 2]) {
     (twins, [old.node, other.node])
 }
 
-fn live_on(twins: &Twins, node: NodeId) -> Vec<Arc<Alloc>> {
+pub(crate) fn live_on(twins: &Twins, node: NodeId) -> Vec<Arc<Alloc>> {
     twins.live().into_iter().filter(|alloc| alloc.node == node && &*alloc.group == "db").collect()
 }
 
 /// Drains a node, whose instances end at once.
-fn drain_now(twins: &mut Twins, node: NodeId) {
+pub(crate) fn drain_now(twins: &mut Twins, node: NodeId) {
     let leaving = live_on(twins, node);
     twins.drain(node, true);
     leaving.iter().for_each(|alloc| twins.end(alloc, false));

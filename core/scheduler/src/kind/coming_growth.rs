@@ -7,12 +7,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::{Alloc, Deployment, GroupAsk, Job, NodeId, Plan, needs_replacement};
+use model::{Alloc, Deployment, GroupAsk, Job, NodeId, Plan, QueueRole, needs_replacement};
 use state::tables::is_tied_to_node;
 
 use crate::growth::{changes_ports, data_holders, disk_holders, has_mixed_groups, is_larger, will_grow};
+use crate::newcomers::{Newcomer, newcomers};
 use crate::place::Placer;
-use crate::reconcile::{Scope, revert_target};
+use crate::reconcile::{GroupOutcome, Scope, revert_target};
 
 /// The instances whose room is kept at a time. Each costs every placement of the job a look at its node.
 const MAX_INSTANCES: usize = 32;
@@ -25,6 +26,7 @@ pub(super) struct Growth {
     in_rollout: Vec<Arc<Alloc>>,
     /// With the version that a revert registers, be it one that may come or the one that is under way.
     in_revert: Option<(Arc<Job>, Vec<Arc<Alloc>>)>,
+    newcomers: Vec<Newcomer>,
 }
 
 /// The room that a plan leaves to the instances that are next to grow.
@@ -54,13 +56,30 @@ impl Growth {
         }
 
         let in_revert = revert_target(snapshot, job, active).and_then(|stable| revert(scope, stable));
-        Self { in_rollout, in_revert }
+        Self { in_rollout, in_revert, newcomers: newcomers(snapshot, job) }
+    }
+
+    /// Stops the newcomers without whose room an instance that is placed now could not return to its older disk.
+    pub(super) fn make_way(&self, scope: &Scope<'_>, outcomes: &mut [GroupOutcome]) {
+        let Scope { snapshot, eval, job, .. } = *scope;
+        let may_move = |newcomer: &&Newcomer| {
+            eval.role != Some(QueueRole::Yield)
+                && snapshot.held_groups(&eval.job).is_none_or(|held| !held.contains(&newcomer.alloc.group))
+        };
+        for Newcomer { alloc, blocked } in self.newcomers.iter().filter(may_move) {
+            let is_due = |older: &Arc<Alloc>| outcomes.iter().any(|outcome| outcome.replaces(older));
+            if blocked.iter().any(is_due)
+                && let Some(outcome) = outcomes.iter_mut().find(|outcome| outcome.group == alloc.group)
+            {
+                outcome.replace_at_once(alloc, job);
+            }
+        }
     }
 
     /// Has the instances that a plan moves leave the others the room of the revert.
     pub(super) fn announce_revert(&self, placer: &mut Placer<'_>) {
         if let Some((version, allocs)) = &self.in_revert {
-            placer.expect_revert(version, allocs);
+            placer.expect_revert(version, allocs, &self.newcomers);
         }
     }
 
@@ -89,7 +108,8 @@ impl Growth {
     pub(super) fn hold(&self, placer: &mut Placer<'_>, job: &Job, plan: &Plan) {
         placer.note_growth(job, &self.next(job, plan));
         if let Some((version, allocs)) = &self.in_revert {
-            placer.note_other_growth(version, allocs);
+            let stays = |alloc: &&Arc<Alloc>| self.newcomers.iter().all(|other| other.alloc.id != alloc.id);
+            placer.note_other_growth(version, &allocs.iter().filter(stays).cloned().collect::<Vec<_>>());
             placer.await_placed(plan);
         }
     }

@@ -104,12 +104,12 @@ fn plan(
     let active = deployments.current.as_ref().filter(|deployment| deployment.status.is_active());
     let active = created.as_ref().or(active.map(AsRef::as_ref));
     let (deployment, growth) = (active.map(|active| active.id), Growth::of(&scope, active));
+    growth.make_way(&scope, &mut outcomes);
     let submitted = deployments.of_submission(eval);
     builder.plan.deployment = created;
     builder.plan.deployment_updates = deployments.updates;
 
-    let needs_nodes = outcomes.iter().any(GroupOutcome::places);
-    let mut placer = new_placer(snapshot, &job, eval, options, needs_nodes);
+    let mut placer = new_placer(snapshot, &job, eval, options, &outcomes);
     placer.know_ruled_out(ruled_out);
     if !job.stop {
         placer.respect_holds_and(spared, &job, options.now);
@@ -146,8 +146,9 @@ fn new_placer<'a>(
     job: &Arc<Job>,
     eval: &'a Eval,
     options: &Options<'_>,
-    needs_nodes: bool,
+    outcomes: &[GroupOutcome],
 ) -> Placer<'a> {
+    let needs_nodes = outcomes.iter().any(GroupOutcome::places);
     let cluster =
         if needs_nodes { Cluster::new(snapshot, job) } else { Cluster::without_nodes(snapshot, job) };
     let mut placer = Placer::new(snapshot, cluster, job, eval, options.seed);

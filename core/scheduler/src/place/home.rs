@@ -31,6 +31,9 @@ impl Placer<'_> {
     ) -> Option<Placed> {
         let row = self.cluster.row(request.preferred?)?;
         let instance = Instance::of(job, group, request.index);
+        if self.node_to_leave(instance.group, instance.index).is_some() {
+            return None;
+        }
         let is_exempt = self.holds.exempt(&instance.group.name, request.index);
         let (takes_over, is_canary) = (request.takes_over(instance.group), request.is_canary);
         let mut place = |placer: &mut Self, passes_guards: bool| {
@@ -182,7 +185,8 @@ impl Placer<'_> {
     }
 
     pub(super) fn home(&self, group: &TaskGroup, request: &Request) -> Option<usize> {
-        self.cluster.row(request.preferred.filter(|_| group.has_local_data())?)
+        let stays = group.has_local_data() && self.node_to_leave(group, request.index).is_none();
+        self.cluster.row(request.preferred.filter(|_| stays)?)
     }
 }
 

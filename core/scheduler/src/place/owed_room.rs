@@ -17,6 +17,7 @@ use super::tally::Verdict;
 use crate::assign::take_room;
 use crate::growth::{data_holders, is_dropped, is_larger, is_replaced};
 use crate::held_room::{usable_holds, yields_to};
+use crate::newcomers::Newcomer;
 use crate::reconcile::{current_revert_target, is_auto_revert};
 use crate::usage::NodeUse;
 
@@ -26,6 +27,8 @@ pub(super) struct Revert {
     version: Arc<Job>,
     /// By group and index.
     disks: BTreeMap<(Name, u32), Disk>,
+    /// The last allocations of the instances that have to [leave their nodes](crate::newcomers).
+    leaving: Vec<Arc<Alloc>>,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -54,14 +57,27 @@ type Owed<'a> = BTreeMap<AllocId, Need<'a>>;
 
 impl Placer<'_> {
     /// Says which instances `version` would replace, by their last allocations.
-    pub(crate) fn expect_revert(&mut self, version: &Arc<Job>, allocs: &[Arc<Alloc>]) {
+    pub(crate) fn expect_revert(
+        &mut self,
+        version: &Arc<Job>,
+        allocs: &[Arc<Alloc>],
+        newcomers: &[Newcomer],
+    ) {
         let hold = self.snapshot().data_hold(&self.eval.job);
         let disks = allocs.iter().map(|alloc| {
             let is_held = hold.is_some_and(|(_, hold)| hold.on(alloc.node).is_some());
             let is_down = is_held && alloc.is_terminal() && alloc.gang().is_none();
             ((alloc.group.clone(), alloc.index), Disk { node: alloc.node, alloc: alloc.id, is_down })
         });
-        self.revert = Some(Arc::new(Revert { version: Arc::clone(version), disks: disks.collect() }));
+        let leaving = newcomers.iter().map(|newcomer| Arc::clone(&newcomer.alloc)).collect();
+        self.revert =
+            Some(Arc::new(Revert { version: Arc::clone(version), disks: disks.collect(), leaving }));
+    }
+
+    /// Returns the node that an instance has to leave to older disks.
+    pub(super) fn node_to_leave(&self, group: &TaskGroup, index: u32) -> Option<NodeId> {
+        let mut leaving = self.revert.as_ref()?.leaving.iter();
+        leaving.find(|alloc| alloc.index == index && *alloc.group == *group.name).map(|alloc| alloc.node)
     }
 
     /// Attempts a placement. One that leaves its disk would stay on its new node through a revert, so it goes where that leaves too
@@ -74,15 +90,17 @@ impl Placer<'_> {
         attempt: impl Fn(&mut Self) -> Option<Placed>,
     ) -> Option<Placed> {
         let Some(disk) = request.disk.filter(|_| self.revert.is_some()) else { return attempt(self) };
-        let home = self.cluster.row(disk).filter(|_| request.preferred == Some(disk));
+        let instance = Instance::of(job, group, request.index);
+        let left = self.node_to_leave(instance.group, request.index);
+        let home = self.cluster.row(disk).filter(|_| request.preferred == Some(disk) && left.is_none());
         let stays =
             home.is_some_and(|row| self.pass(job, group, request.index).0.verdict(row) == Verdict::Open);
-        let instance = Instance::of(job, group, request.index);
         let tight = if stays { BTreeMap::new() } else { self.too_tight_for(instance, disk) };
 
         let with_down = || tight.iter().filter(|(_, is_down)| **is_down).map(|(node, _)| *node);
-        let placed = self.closing(tight.keys().copied(), &attempt).or_else(|| {
-            if with_down().count() < tight.len() { self.closing(with_down(), &attempt) } else { None }
+        let placed = self.closing(tight.keys().copied().chain(left), &attempt).or_else(|| {
+            let has_others = with_down().count() < tight.len();
+            if has_others { self.closing(with_down().chain(left), &attempt) } else { None }
         })?;
 
         if let Some(revert) = self.revert.as_mut().map(Arc::make_mut) {
@@ -96,8 +114,9 @@ impl Placer<'_> {
     /// Returns the nodes that have room for an instance which found none: [`Self::sparing_revert`] has kept it off them.
     pub(super) fn spared_for_revert(&mut self, job: &Arc<Job>, group: usize, index: u32) -> Vec<NodeId> {
         let Some(revert) = self.revert.clone() else { return Vec::new() };
+        let left = self.node_to_leave(&job.task_groups[group], index);
         let (pass, cluster) = self.pass(job, group, index);
-        let nodes = revert.disks.values().filter(|disk| disk.is_down).map(|disk| disk.node);
+        let nodes = revert.disks.values().filter(|disk| disk.is_down).map(|disk| disk.node).chain(left);
         nodes
             .filter(|node| cluster.row(*node).is_some_and(|row| pass.verdict(row) == Verdict::Open))
             .collect()
@@ -116,7 +135,7 @@ impl Placer<'_> {
 
     /// Returns the nodes on which the revert lacks room once an instance has moved there, each with whether another is down there.
     fn too_tight_for(&self, instance: Instance<'_>, own_disk: NodeId) -> BTreeMap<NodeId, bool> {
-        let Some(Revert { version, disks }) = self.revert.as_deref() else { return BTreeMap::new() };
+        let Some(Revert { version, disks, .. }) = self.revert.as_deref() else { return BTreeMap::new() };
         let stable = version.group(&instance.group.name);
         let Some(stable) = stable.filter(|group| i64::from(instance.index) < group.count) else {
             return BTreeMap::new();

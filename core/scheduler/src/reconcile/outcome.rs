@@ -149,6 +149,28 @@ impl GroupOutcome {
         }
     }
 
+    /// Whether it places a successor of an allocation.
+    pub(crate) fn replaces(&self, alloc: &Alloc) -> bool {
+        self.group == alloc.group
+            && (self.destructive.iter().any(|(index, _)| *index == alloc.index)
+                || self.place.iter().any(|place| place.index == alloc.index && !place.canary))
+    }
+
+    /// Stops an outdated allocation whether or not its replacement finds a node.
+    pub(crate) fn replace_at_once(&mut self, alloc: &Arc<Alloc>, job: &Arc<Job>) {
+        let is_updated = self.destructive.extract_if(.., |(_, old)| old.id == alloc.id).count() > 0;
+        if self.replaces(alloc) || self.stops.iter().any(|stop| stop.alloc.id == alloc.id) {
+            return;
+        }
+        if !is_updated {
+            self.desired.destructive_update += 1;
+            self.desired.ignore = self.desired.ignore.saturating_sub(1);
+        }
+        self.stops.push(Stop::new(Arc::clone(alloc), StopReason::Updating));
+        let place = PendingPlacement::new(alloc.index, job);
+        self.place.push(PendingPlacement { previous: Some(Arc::clone(alloc)), ..place });
+    }
+
     /// Adds a stop, and counts it in what `job plan` shows.
     pub(super) fn stop_counted(&mut self, stop: Stop) {
         self.desired.stop += 1;

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::link::DiskNeed;
 use model::{
-    Alloc, AllocId, ClientStatus, DeploymentStatus, Job, JobKey, JobKind, JobStatus, Name, Nanos, StopReason,
-    TaskGroup,
+    Alloc, AllocId, ClientStatus, Deployment, DeploymentStatus, Job, JobKey, JobKind, JobStatus, Name, Nanos,
+    StopReason, TaskGroup,
 };
 
 use super::disks::{may_be_unclaimed, unclaimed_disks};
@@ -56,6 +56,7 @@ impl<'a> Retention<'a> {
             || self.state.stands_in_for_absent(alloc)
             || self.names_volume_owner(alloc)
             || self.may_return_during_rollout(alloc)
+            || self.dates_a_disk(alloc)
     }
 
     /// Whether a dead job has to stay, because it would find data if it ran again.
@@ -112,6 +113,19 @@ impl<'a> Retention<'a> {
         let status = self.state.latest_deployment(&job.key()).map(|deployment| deployment.status);
         matches!(status, Some(DeploymentStatus::Failed | DeploymentStatus::Paused))
             && self.awaits_heir(job, alloc)
+    }
+
+    /// A revert that lacks room for all disks on a node keeps the oldest, which it finds by their allocations.
+    fn dates_a_disk(&self, alloc: &Alloc) -> bool {
+        let may_revert = |latest: &Deployment| {
+            latest.status.is_active() && latest.groups.values().any(|group| group.auto_revert)
+        };
+        !alloc.next.is_none()
+            && alloc.task_group().is_some_and(TaskGroup::has_fixed_disk)
+            && self
+                .job_of(alloc)
+                .and_then(|job| self.state.latest_deployment(&job.key()))
+                .is_some_and(|latest| may_revert(latest))
     }
 
     fn names_volume_owner(&mut self, alloc: &Alloc) -> bool {

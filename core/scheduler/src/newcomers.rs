@@ -1,0 +1,89 @@
+//! Instances that have moved into the room which a failed version had freed beside older disks of their job.
+//!
+//! If the revert has no room there for all, the youngest disks are given up.
+
+use std::collections::BTreeMap;
+use std::iter::successors;
+use std::sync::Arc;
+
+use model::{Alloc, Job, Node, NodeId, TaskGroup};
+use state::State;
+use state::storage::MAX_CHAIN;
+
+use crate::assign::take_room;
+use crate::feasible::{GroupFilter, in_scope};
+use crate::growth::{disk_holders, is_replaced};
+use crate::reconcile::is_auto_revert;
+use crate::usage::{Claim, NodeUse};
+
+/// An instance that has to leave its node in a revert.
+#[derive(Debug, Clone)]
+pub(crate) struct Newcomer {
+    /// Its last allocation.
+    pub(crate) alloc: Arc<Alloc>,
+    /// The last allocations of the instances with older disks that cannot go back while it runs.
+    pub(crate) blocked: Vec<Arc<Alloc>>,
+}
+
+/// Finds none unless `job` is the version that `auto_revert` has registered.
+pub(crate) fn newcomers(state: &State, job: &Job) -> Vec<Newcomer> {
+    if !job.task_groups.iter().any(TaskGroup::has_fixed_disk) || !is_auto_revert(state, job) {
+        return Vec::new();
+    }
+    let Some(stable) = state.last_stable(&job.key(), job.version) else { return Vec::new() };
+
+    let mut by_node = BTreeMap::<NodeId, Vec<Arc<Alloc>>>::new();
+    for alloc in disk_holders(state, job) {
+        if alloc.gang().is_none() && (alloc.is_terminal() || is_replaced(job, &alloc)) {
+            by_node.entry(alloc.node).or_default().push(alloc);
+        }
+    }
+    let shared = by_node.into_iter().filter(|(_, disks)| disks.len() > 1);
+    let shared = shared.filter_map(|(node, disks)| Some((state.node(node)?, disks)));
+    let open = shared.filter(|(node, _)| node.is_ready() && in_scope(job, node));
+    open.flat_map(|(node, disks)| on_node(state, job, stable.version, node, disks)).collect()
+}
+
+fn on_node(state: &State, job: &Job, stable: u64, node: &Node, mut disks: Vec<Arc<Alloc>>) -> Vec<Newcomer> {
+    let mut used = NodeUse::default();
+    for alloc in
+        state.allocs_on_node(node.id).filter(|alloc| !alloc.is_terminal() && !is_replaced(job, alloc))
+    {
+        used.add(&Claim::of(alloc));
+    }
+    let arrived_at = |alloc: &Alloc| {
+        first_on_node(state, alloc).filter(|first| first.job.version > stable).map(|first| first.create_index)
+    };
+    disks.sort_by_cached_key(|alloc| (arrived_at(alloc), alloc.index));
+
+    let (mut staying, mut leaving) = (Vec::new(), Vec::new());
+    for alloc in disks {
+        let suits =
+            |group: &&TaskGroup| GroupFilter::new(job, group).reason_alone(node, alloc.index).is_none();
+        let Some(group) = job.group(&alloc.group).filter(suits) else { continue };
+        if take_room(node, &mut used, group, alloc.index) {
+            staying.push(alloc);
+        } else if !staying.is_empty() && arrived_at(&alloc).is_some() {
+            leaving.push(alloc);
+        }
+    }
+
+    // They may run on in what the others leave.
+    let mut newcomers = Vec::new();
+    for alloc in leaving {
+        let running = alloc.task_group().filter(|_| !alloc.is_terminal());
+        let is_in_way = running.is_some_and(|group| !take_room(node, &mut used, group, alloc.index));
+        newcomers.push(Newcomer { alloc, blocked: if is_in_way { staying.clone() } else { Vec::new() } });
+    }
+    newcomers
+}
+
+/// Returns the first allocation that had the disk of this one; none if that is forgotten.
+fn first_on_node<'a>(state: &'a State, alloc: &'a Alloc) -> Option<&'a Alloc> {
+    let previous = |later: &&Alloc| {
+        state.alloc(later.previous).map(AsRef::as_ref).filter(|previous| previous.node == alloc.node)
+    };
+    let first = successors(Some(alloc), previous).take(MAX_CHAIN).last()?;
+    let has_moved = || state.alloc(first.previous).is_some_and(|previous| previous.node != alloc.node);
+    (first.previous.is_none() || has_moved()).then_some(first)
+}
