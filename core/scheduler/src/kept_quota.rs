@@ -8,7 +8,7 @@ use model::{Alloc, Job, JobKey, Name, QuotaUse, TaskGroup};
 use state::State;
 use state::tables::{ActiveHold, HoldPurpose};
 
-use crate::growth::data_holders;
+use crate::growth::{data_holders, is_larger};
 use crate::held_room::usable_holds;
 use crate::quota::KeptQuota;
 use crate::reconcile::current_revert_target;
@@ -29,8 +29,8 @@ pub fn kept_quota(state: &State, is_meant: impl Fn(&str) -> bool) -> Vec<KeptQuo
             continue;
         };
         let quota = Name::from(quota.spec.name.as_str());
-        let mut keep = |instance, amounts| {
-            all.push(KeptQuota { quota: quota.clone(), job: job.clone(), instance, amounts })
+        let mut keep = |instance, amounts, will_grow| {
+            all.push(KeptQuota { quota: quota.clone(), job: job.clone(), instance, amounts, will_grow })
         };
 
         let (mut for_restarts, mut stable) = (QuotaUse::default(), None);
@@ -38,7 +38,7 @@ pub fn kept_quota(state: &State, is_meant: impl Fn(&str) -> bool) -> Vec<KeptQuo
             if let HoldPurpose::Interrupted(last) = held.purpose {
                 let amounts = last.task_group().map_or_default(|group| beyond_use(last, group));
                 for_restarts.add(&amounts);
-                keep(Some((Name::clone(&last.group), last.index)), amounts);
+                keep(Some((Name::clone(&last.group), last.index)), amounts, is_larger(held.job, last));
             } else {
                 stable = current_revert_target(state, held.job);
             }
@@ -46,7 +46,7 @@ pub fn kept_quota(state: &State, is_meant: impl Fn(&str) -> bool) -> Vec<KeptQuo
         if let Some(stable) = stable {
             let mut amounts = for_revert(state, stable);
             amounts.remove(&for_restarts);
-            keep(None, amounts);
+            keep(None, amounts, false);
         }
     }
     all.retain(|kept| kept.amounts != QuotaUse::default());

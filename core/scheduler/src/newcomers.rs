@@ -12,7 +12,7 @@ use state::storage::MAX_CHAIN;
 
 use crate::assign::take_room;
 use crate::feasible::{GroupFilter, in_scope};
-use crate::growth::{disk_holders, is_replaced};
+use crate::growth::{data_holders, is_replaced};
 use crate::reconcile::is_auto_revert;
 use crate::usage::{Claim, NodeUse};
 
@@ -33,7 +33,7 @@ pub(crate) fn newcomers(state: &State, job: &Job) -> Vec<Newcomer> {
     let Some(stable) = state.last_stable(&job.key(), job.version) else { return Vec::new() };
 
     let mut by_node = BTreeMap::<NodeId, Vec<Arc<Alloc>>>::new();
-    for alloc in disk_holders(state, job) {
+    for alloc in data_holders(state, job) {
         if alloc.gang().is_none() && (alloc.is_terminal() || is_replaced(job, &alloc)) {
             by_node.entry(alloc.node).or_default().push(alloc);
         }
@@ -52,7 +52,10 @@ fn on_node(state: &State, job: &Job, stable: u64, node: &Node, mut disks: Vec<Ar
         used.add(&Claim::of(alloc));
     }
     let arrived_at = |alloc: &Alloc| {
-        first_on_node(state, alloc).filter(|first| first.job.version > stable).map(|first| first.create_index)
+        // One with a sticky volume could start nowhere else.
+        let can_move = job.group(&alloc.group).is_some_and(|group| group.sticky_volumes().next().is_none());
+        let first = first_on_node(state, alloc).filter(|first| can_move && first.job.version > stable);
+        first.map(|first| first.create_index)
     };
     disks.sort_by_cached_key(|alloc| (arrived_at(alloc), alloc.index));
 

@@ -31,6 +31,8 @@ pub struct KeptQuota {
     /// The group and index of the instance that will start again. None for a revert, whose part any of the job's groups may use.
     pub(crate) instance: Option<(Name, u32)>,
     pub(crate) amounts: QuotaUse,
+    /// Whether the instance will need more than that. Two such would keep each other out, so neither binds the other.
+    pub(crate) will_grow: bool,
 }
 
 impl KeptQuota {
@@ -74,8 +76,13 @@ impl QuotaWithUse<'_> {
             return None;
         }
         let (mut entitled, mut taken) = (self.entitled.clone(), self.kept.clone().unwrap_or_default());
-        for kept in &self.kept_own {
-            if kept.is_for(group, heir_of) { &mut entitled } else { &mut taken }.add(&kept.amounts);
+        let own = self.kept_own.iter().find(|kept| kept.is_for(group, heir_of));
+        let grows = own.is_some_and(|own| own.will_grow);
+        own.into_iter().for_each(|own| entitled.add(&own.amounts));
+        for kept in self.kept_own.iter().filter(|kept| !kept.is_for(group, heir_of)) {
+            if !(grows && kept.will_grow) {
+                taken.add(&kept.amounts);
+            }
         }
 
         // Only the part of the request beyond the entitlement is judged.
@@ -139,10 +146,14 @@ impl<'a> QuotaLedger<'a> {
     /// Leaves to instances with data what is kept for them. Only a system job passes that.
     pub(crate) fn respect_kept(&mut self, job: &Job, all: Vec<KeptQuota>) {
         let Some(held) = self.held.as_mut().filter(|_| job.kind() != JobKind::System) else { return };
-        for kept in all {
-            if kept.job != job.key() {
-                held.kept.get_or_insert_default().add(&kept.amounts);
-            } else if kept.instance.is_some() {
+        let key = job.key();
+        let (own, of_others): (Vec<_>, Vec<_>) = all.into_iter().partition(|kept| kept.job == key);
+        let grows = own.iter().any(|kept| kept.will_grow);
+        for kept in of_others.iter().filter(|kept| !(grows && kept.will_grow)) {
+            held.kept.get_or_insert_default().add(&kept.amounts);
+        }
+        for kept in own {
+            if kept.instance.is_some() {
                 held.kept_own.push(kept);
             } else {
                 held.entitled.add(&kept.amounts);

@@ -160,3 +160,21 @@ fn a_canary_does_not_take_it() {
     play(&mut twins, &BOTH, 60);
     assert_eq!(databases(&twins), [0]);
 }
+
+#[test]
+fn two_that_are_down_and_grow_do_not_keep_each_other_out() {
+    let mut twins = within_quota(weighing(database((2, 100)), 2));
+    twins.live().iter().for_each(|alloc| twins.end(alloc, true));
+    submit(&mut twins, weighing(database((2, 100)), 3));
+    play(&mut twins, &BOTH, 60);
+    assert_eq!(databases(&twins), [1]);
+
+    let mut twins = within_quota(db(2));
+    register(&mut twins.cluster, weighing(cache((1, 100)), 2), 9_000);
+    play(&mut twins, &BOTH, 20);
+    twins.live().iter().for_each(|alloc| twins.end(alloc, true));
+    submit(&mut twins, db(3));
+    register(&mut twins.cluster, weighing(cache((1, 100)), 3), 9_001);
+    play(&mut twins, &BOTH, 60);
+    assert_eq!(twins.live().len(), 1);
+}

@@ -1,6 +1,7 @@
 //! The disks, and the records of allocations, that must not be deleted yet.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use model::link::DiskNeed;
 use model::{
@@ -117,15 +118,18 @@ impl<'a> Retention<'a> {
 
     /// A revert that lacks room for all disks on a node keeps the oldest, which it finds by their allocations.
     fn dates_a_disk(&self, alloc: &Alloc) -> bool {
-        let may_revert = |latest: &Deployment| {
-            latest.status.is_active() && latest.groups.values().any(|group| group.auto_revert)
+        let state = self.state;
+        let may_revert = |job: &Job| {
+            let key = job.key();
+            let reverts =
+                |deployment: &Arc<Deployment>| deployment.groups.values().any(|group| group.auto_revert);
+            state.latest_deployment(&key).is_some_and(|latest| latest.status.is_active())
+                && state.deployments_of_job(&key).any(reverts)
         };
         !alloc.next.is_none()
             && alloc.task_group().is_some_and(TaskGroup::has_fixed_disk)
-            && self
-                .job_of(alloc)
-                .and_then(|job| self.state.latest_deployment(&job.key()))
-                .is_some_and(|latest| may_revert(latest))
+            && state.now.since(alloc.modify_time) < state.config.queue().hold_limit
+            && self.job_of(alloc).is_some_and(may_revert)
     }
 
     fn names_volume_owner(&mut self, alloc: &Alloc) -> bool {
@@ -154,8 +158,6 @@ fn returns_to_volumes(job: &Job) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use std::sync::Arc;
-
     use model::{DesiredStatus, EphemeralDisk, Timestamp};
 
     use super::*;

@@ -3,13 +3,14 @@
 //! The hold follows from the allocation alone. One that an evaluation had to make would come too late, since the entry that reports the
 //! end also wakes the jobs that wait for room.
 
+use std::cell::LazyCell;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use imbl::OrdMap;
 use model::{
     Alloc, AllocId, ClientStatus, DesiredStatus, Eval, EvalStatus, HeldRoom, Hold, Job, JobKey, JobKind,
-    Precedence, StopReason, TaskGroup,
+    Precedence, StopReason, TaskGroup, VolumeClaim, VolumeRequest,
 };
 
 use super::holds::{ActiveHold, HoldPurpose};
@@ -89,11 +90,18 @@ impl State {
         job: &Job,
         ids: impl Iterator<Item = &'a AllocId>,
     ) -> Vec<&Arc<Alloc>> {
+        let claims: LazyCell<Vec<_>, _> = LazyCell::new(|| {
+            let is_own =
+                |claim: &&Arc<VolumeClaim>| job.task_groups.iter().any(|group| claim.is_of(key, &group.name));
+            self.volume_claims().filter(is_own).collect()
+        });
         let is_wanted = |alloc: &&Arc<Alloc>| {
             let group = job.group(&alloc.group).filter(|group| is_tied_to_node(group));
-            group.is_some_and(|group| {
-                i64::from(alloc.index) < group.count && self.has_volumes_for(job, group, alloc)
-            }) && self.now.since(alloc.modify_time) < self.config.queue().hold_limit
+            self.now.since(alloc.modify_time) < self.config.queue().hold_limit
+                && group.is_some_and(|group| {
+                    i64::from(alloc.index) < group.count
+                        && group.sticky_volumes().all(|request| self.has_volume(job, alloc, request, &claims))
+                })
         };
         let wanted = ids.filter_map(|id| self.alloc(*id)).filter(is_wanted);
         let instances: BTreeSet<_> = wanted.map(|alloc| (alloc.index, &alloc.group)).collect();
@@ -110,17 +118,19 @@ impl State {
         returning
     }
 
-    /// Whether the sticky volumes that a group asks for are still on the node of an allocation, and still the group's.
-    fn has_volumes_for(&self, job: &Job, group: &TaskGroup, alloc: &Alloc) -> bool {
-        let key = job.key();
-        group.sticky_volumes().all(|request| {
-            let node = self.node(alloc.node);
-            let offered = node.and_then(|node| node.host_volumes.get(&*request.source_of(alloc.index)));
-            let Some(volume) = offered.and_then(|offered| self.volume(&offered.id)) else { return false };
-            // Finding the owners takes a look at all allocations of the job, and matters only without a claim.
-            self.volume_claims().any(|claim| claim.volume_id == volume.id && claim.is_of(&key, &group.name))
-                || VolumeOwners::of(self, job, &group.name, request).home(alloc.index) == Some(alloc.node)
-        })
+    /// Whether a sticky volume is still on the node of an allocation, and still its group's by one of the job's `claims` or without.
+    fn has_volume(
+        &self,
+        job: &Job,
+        alloc: &Alloc,
+        request: &VolumeRequest,
+        claims: &[&Arc<VolumeClaim>],
+    ) -> bool {
+        let node = self.node(alloc.node);
+        let offered = node.and_then(|node| node.host_volumes.get(&*request.source_of(alloc.index)));
+        let Some(volume) = offered.and_then(|offered| self.volume(&offered.id)) else { return false };
+        claims.iter().any(|claim| claim.volume_id == volume.id && claim.is_of(&job.key(), &alloc.group))
+            || VolumeOwners::of(self, job, &alloc.group, request).home(alloc.index) == Some(alloc.node)
     }
 
     /// Whether a job will start the members of its broken gangs. Those that have tried and wait for room keep none: two gangs
