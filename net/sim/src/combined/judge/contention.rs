@@ -1,5 +1,5 @@
 //! Under contention, only far less important work is evicted, nothing starts in its room before it has ended, and no job takes quota
-//! that is held for one ahead, or the room of a failed instance beside its disk (`help queue`).
+//! that is held for one ahead, or the room or quota of a failed instance beside its disk (`help queue`).
 
 use model::{Alloc, AllocId, ClientStatus, DesiredStatus, Job, JobKind, TaskGroup};
 use state::columns::Room;
@@ -97,6 +97,34 @@ pub(super) fn check_room_of_failed(commit: &Commit) -> Verdict {
         if used.cpu_mhz > Room::of_node(node).cpu_mhz && !evicts {
             return Err(format!("{} takes the room of {}, which has failed", passer.name(), failed.name()));
         }
+    }
+    Ok(())
+}
+
+/// Only batch jobs of which nothing runs are judged, since those have no quota to take back.
+pub(super) fn check_quota_of_failed(commit: &Commit) -> Verdict {
+    let Commit { before, after, command: Command::ApplyPlans(_), .. } = commit else { return Ok(()) };
+    let passer = commit.applied.changes.iter().find_map(|change| match change {
+        Change::Alloc { alloc, .. } if alloc.create_index == after.index => Some(alloc).filter(|alloc| {
+            alloc.job.kind().is_batch()
+                && after.quota_of(&alloc.job.namespace).is_some()
+                && before.allocs_of_job(&alloc.job_key()).all(|other| other.is_terminal())
+        }),
+        _ => None,
+    });
+    let Some(passer) = passer else { return Ok(()) };
+    let failed =
+        before.allocs().find(|alloc| [before, after].iter().all(|state| awaits_reschedule(state, alloc.id)));
+    let Some(failed) = failed else { return Ok(()) };
+
+    // Other plans of the entry may pass, and what is evicted gives its quota at once.
+    let wanted = after
+        .allocs()
+        .filter(|alloc| !alloc.is_terminal() && (alloc.create_index < after.index || alloc.id == passer.id));
+    let evicts =
+        after.allocs().any(|alloc| alloc.desired.is_terminal() && alloc.alloc_modify_index == after.index);
+    if wanted.chain([failed]).map(|alloc| cpu_of(alloc)).sum::<i64>() > QUOTA_MHZ && !evicts {
+        return Err(format!("{} takes the quota of {}, which has failed", passer.name(), failed.name()));
     }
     Ok(())
 }

@@ -65,6 +65,7 @@ impl Judge {
         self.limits.check(commit)?;
         contention::check_quota_order(commit)?;
         contention::check_room_of_failed(commit)?;
+        contention::check_quota_of_failed(commit)?;
         rebalancing::check(commit)?;
         scale_in::check(commit)?;
         collection::check(commit)?;
