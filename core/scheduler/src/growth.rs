@@ -56,7 +56,8 @@ pub(crate) fn data_holders(state: &State, job: &Job) -> Vec<Arc<Alloc>> {
     holders(state, job, is_tied_to_node)
 }
 
-fn holders(state: &State, job: &Job, has_data: fn(&TaskGroup) -> bool) -> Vec<Arc<Alloc>> {
+/// The same for the groups of which `has_data` holds.
+pub(crate) fn holders(state: &State, job: &Job, has_data: fn(&TaskGroup) -> bool) -> Vec<Arc<Alloc>> {
     let key = job.key();
     let is_needed = |alloc: &&Arc<Alloc>| {
         let group = job.group(&alloc.group);

@@ -1,62 +1,65 @@
-//! The quota that instances with data have had and will need again: after a crash, or if `auto_revert` restores a larger version.
+//! The quota that instances with data have had and will need again: while they are down, or if `auto_revert` restores a larger version.
 //!
-//! It is kept for as long as their room is, and follows from the holds on that.
+//! It follows from the state alone, since the entry that frees it also wakes the jobs that wait. It expires like a hold.
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 
-use model::{Alloc, Job, JobKey, Name, QuotaUse, TaskGroup};
+use model::{Alloc, Job, Name, QuotaUse, TaskGroup, Timestamp};
 use state::State;
-use state::tables::{ActiveHold, HoldPurpose};
 
-use crate::growth::{data_holders, is_larger};
-use crate::held_room::usable_holds;
+use crate::growth::{holders, is_larger};
 use crate::quota::KeptQuota;
 use crate::reconcile::current_revert_target;
 
-/// Returns what is kept of the quotas for which `is_meant` holds.
+/// Returns what is kept of the quotas for which `is_meant` holds, in the order of the jobs.
 pub fn kept_quota(state: &State, is_meant: impl Fn(&str) -> bool) -> Vec<KeptQuota> {
     if !state.quotas().any(|quota| is_meant(&quota.spec.name)) {
         return Vec::new();
     }
 
-    let mut by_job = BTreeMap::<JobKey, Vec<ActiveHold<'_>>>::new();
-    for held in usable_holds(state).filter(ActiveHold::guards_data) {
-        by_job.entry(held.job.key()).or_default().push(held);
-    }
-    let mut all = Vec::new();
-    for (job, holds) in by_job {
-        let Some(quota) = state.quota_of(&job.namespace).filter(|quota| is_meant(&quota.spec.name)) else {
-            continue;
-        };
-        let quota = Name::from(quota.spec.name.as_str());
-        let mut keep = |instance, amounts, will_grow| {
-            all.push(KeptQuota { quota: quota.clone(), job: job.clone(), instance, amounts, will_grow })
-        };
+    let jobs: BTreeSet<_> = state.unsettled_services().collect();
+    let of_jobs = jobs.into_iter().filter_map(|key| {
+        let quota = state.quota_of(&key.namespace).filter(|quota| is_meant(&quota.spec.name))?;
+        Some(kept_for(state, state.job(key).filter(|job| !job.stop)?, &quota.spec.name))
+    });
+    of_jobs.flatten().filter(|kept| kept.amounts != QuotaUse::default()).collect()
+}
 
-        let (mut for_restarts, mut stable) = (QuotaUse::default(), None);
-        for held in holds {
-            if let HoldPurpose::Interrupted(last) = held.purpose {
-                let amounts = last.task_group().map_or_default(|group| beyond_use(last, group));
-                for_restarts.add(&amounts);
-                keep(Some((Name::clone(&last.group), last.index)), amounts, is_larger(held.job, last));
-            } else {
-                stable = current_revert_target(state, held.job);
-            }
-        }
-        if let Some(stable) = stable {
-            let mut amounts = for_revert(state, stable);
-            amounts.remove(&for_restarts);
-            keep(None, amounts, false);
-        }
+fn kept_for(state: &State, job: &Job, quota: &str) -> Vec<KeptQuota> {
+    let is_recent = |time: Timestamp| state.now.since(time) < state.config.queue().hold_limit;
+    let kept = |instance, amounts, will_grow| KeptQuota {
+        quota: Name::from(quota),
+        job: job.key(),
+        instance,
+        amounts,
+        will_grow,
+    };
+    let down = state.down_instances(job).into_iter().filter(|last| is_recent(last.modify_time));
+    let mut all: Vec<_> = down
+        .map(|last| {
+            let amounts = last.task_group().map_or_default(|group| beyond_use(last, group));
+            kept(Some((Name::clone(&last.group), last.index)), amounts, is_larger(job, last))
+        })
+        .collect();
+
+    let is_over = state
+        .latest_deployment(&job.key())
+        .is_none_or(|latest| latest.job_version == job.version && !latest.status.is_active());
+    if !is_over
+        && is_recent(Timestamp(job.submit_time.unwrap_or(0)))
+        && let Some(stable) = current_revert_target(state, job)
+    {
+        let mut amounts = for_revert(state, stable);
+        all.iter().for_each(|restart| amounts.remove(&restart.amounts));
+        all.push(kept(None, amounts, false));
     }
-    all.retain(|kept| kept.amounts != QuotaUse::default());
     all
 }
 
 /// Returns what the instances with data lack for the version `stable`, less what the rest of their job would give back.
 fn for_revert(state: &State, stable: &Job) -> QuotaUse {
     let mut of_instances = QuotaUse::default();
-    for last in data_holders(state, stable) {
+    for last in holders(state, stable, TaskGroup::may_have_home) {
         of_instances.add(&stable.group(&last.group).map_or_default(|group| beyond_use(&last, group)));
     }
 

@@ -27,7 +27,8 @@ pub(crate) struct QuotaLedger<'a> {
 pub struct KeptQuota {
     /// The name of the quota.
     pub quota: Name,
-    pub(crate) job: JobKey,
+    /// The service.
+    pub job: JobKey,
     /// The group and index of the instance that will start again. None for a revert, whose part any of the job's groups may use.
     pub(crate) instance: Option<(Name, u32)>,
     pub(crate) amounts: QuotaUse,

@@ -12,7 +12,7 @@ use model::{Alloc, DeploymentId, Job, JobKey, Name, RootKeyState};
 use crate::State;
 use crate::alloc_index::AllocIndex;
 use crate::columns::NodeColumns;
-use crate::tables::{JobLinks, JobSummary, Orders, fails_in, is_interrupted};
+use crate::tables::{JobLinks, JobSummary, Orders, fails_in, is_interrupted, is_unproven, may_be_down};
 
 /// Violations reported at most.
 const MAX_VIOLATIONS: usize = 100;
@@ -80,6 +80,14 @@ impl State {
         let interrupted = self.allocs().filter(|alloc| is_interrupted(alloc)).map(|alloc| &alloc.id);
         let indexed: BTreeSet<_> = self.interrupted.values().flat_map(OrdMap::keys).collect();
         found.require(interrupted.eq(indexed), "interrupted", "index differs from the allocations");
+        let down = self.allocs().filter(|alloc| may_be_down(alloc)).count();
+        found.require(
+            self.maybe_down.values().sum::<usize>() == down,
+            "maybe_down",
+            "index differs from the allocations",
+        );
+        let unproven = self.jobs.iter().filter(|(_, job)| is_unproven(job)).map(|(key, _)| key);
+        found.require(unproven.eq(&self.unproven), "unproven", "index differs from the jobs");
         let count = self.allocs.len();
         found.require(self.allocs_by_node.len() == count, "allocs_by_node", "has entries without allocation");
         found.require(self.allocs_by_eval.len() == count, "allocs_by_eval", "has entries without allocation");

@@ -81,6 +81,10 @@ pub struct State {
     /// Those of `allocs_by_deployment` that failed or were found unhealthy.
     pub(crate) failing_allocs: AllocIndex<DeploymentId>,
     pub(crate) interrupted: Interrupted,
+    /// The number of each job's allocations that [`may_be_down`](crate::tables::may_be_down).
+    pub(crate) maybe_down: OrdMap<JobKey, usize>,
+    /// The jobs whose current version [`is_unproven`](crate::tables::is_unproven).
+    pub(crate) unproven: OrdSet<JobKey>,
     pub(crate) deployments: OrdMap<DeploymentId, Arc<Deployment>>,
     pub(crate) services: OrdMap<AllocId, Arc<Vec<ServiceRegistration>>>,
     pub(crate) services_by_name: OrdSet<NameKey>,
@@ -190,6 +194,8 @@ impl State {
             evals: OrdMap::new(),
             holding_evals: OrdSet::new(),
             interrupted: Interrupted::new(),
+            maybe_down: OrdMap::new(),
+            unproven: OrdSet::new(),
             allocs: OrdMap::new(),
             allocs_by_node: AllocIndex::default(),
             allocs_by_eval: AllocIndex::default(),

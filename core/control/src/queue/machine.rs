@@ -107,9 +107,17 @@ impl Queue {
         let released = self.quota_holds.iter().filter(|earlier| !quota_holds.contains(earlier));
         opened.limits.extend(released.map(|(quota, _)| Name::clone(quota)));
         self.quota_holds = quota_holds;
-        let kept_quota = if self.holders.all.is_empty() { Vec::new() } else { kept_quota(state, |_| true) };
+        let kept_quota = kept_quota(state, |_| true);
         if kept_quota != self.kept_quota {
-            let released = self.kept_quota.iter().filter(|earlier| !kept_quota.contains(earlier));
+            // Both are in the order of the jobs.
+            let lasts = |earlier: &KeptQuota| {
+                let from = kept_quota.partition_point(|kept| kept.job < earlier.job);
+                kept_quota[from..]
+                    .iter()
+                    .take_while(|kept| kept.job == earlier.job)
+                    .any(|kept| kept == earlier)
+            };
+            let released = self.kept_quota.iter().filter(|earlier| !lasts(earlier));
             opened.limits.extend(released.map(|kept| Name::clone(&kept.quota)));
             self.kept_quota = kept_quota;
         }

@@ -1,8 +1,9 @@
 //! The quota of instances with data that will start again, or may go back to a larger version.
 
 use model::{ClientStatus, DeploymentStatus, Job, LimitKind, Nanos, WaitReason};
+use testkit::node_id;
 
-use crate::farm::{Farm, as_service, cpu_only};
+use crate::farm::{Farm, as_service, cpu_only, pinned};
 use crate::quotas::{allow, hold};
 use crate::resizes::{application, databases, submit};
 use crate::returns::{BOTH, last_deployment, play, update};
@@ -177,4 +178,35 @@ fn two_that_are_down_and_grow_do_not_keep_each_other_out() {
     register(&mut twins.cluster, weighing(cache((1, 100)), 3), 9_001);
     play(&mut twins, &BOTH, 60);
     assert_eq!(twins.live().len(), 1);
+}
+
+#[test]
+fn a_disk_that_can_move_keeps_it_too() {
+    let migrating = |units| {
+        let mut job = reverting(db(units));
+        job.task_groups[0].ephemeral_disk.get_or_insert_default().migrate = true;
+        job
+    };
+    let mut twins = within_quota(migrating(3));
+    let old = twins.live();
+    add_backlog(&mut twins);
+    submit(&mut twins, migrating(1));
+    twins.end(&old[0], false);
+    crash(&mut twins, "db");
+    fail(&mut twins).expect("it is active");
+    play(&mut twins, &BOTH, 100);
+    assert_eq!((last_deployment(&twins), rivals(&twins)), ((2, DeploymentStatus::Successful), 1));
+}
+
+#[test]
+fn an_instance_keeps_it_while_its_node_is_drained() {
+    let mut twins = within_quota(pinned(db(3), 1));
+    add_backlog(&mut twins);
+    twins.drain(node_id(1), true);
+    play(&mut twins, &BOTH, 60);
+    assert_eq!(databases(&twins).len(), 0);
+
+    twins.drain(node_id(1), false);
+    play(&mut twins, &BOTH, 10);
+    assert_eq!((databases(&twins), rivals(&twins)), (vec![0], 1));
 }

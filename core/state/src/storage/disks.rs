@@ -57,7 +57,7 @@ fn has_outlived_canaries(alloc: &Alloc, allocs: &[&Arc<Alloc>]) -> bool {
 }
 
 /// The part of [`unclaimed_disks`] that needs no look at other allocations.
-pub(super) fn may_be_unclaimed(alloc: &Alloc) -> bool {
+pub(crate) fn may_be_unclaimed(alloc: &Alloc) -> bool {
     // One that was kept at its client's return still names the replacement that it had meanwhile.
     (alloc.next.is_none() || reconnected_at(alloc).is_some()) && was_interrupted(alloc)
 }

@@ -14,6 +14,7 @@ mod volumes;
 
 pub use absence::{DiskOutlook, longest_wait_for_disk};
 pub use csi_queue::CsiQueue;
+pub(crate) use disks::may_be_unclaimed;
 pub use disks::{may_pass_data_on, took_over_at, unclaimed_disks};
 pub use lineage::{MAX_CHAIN, states_before_stop};
 pub use own_stop::OwnStopWait;

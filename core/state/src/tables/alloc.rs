@@ -60,6 +60,7 @@ impl State {
     /// Keeps the indexes of failing and interrupted allocations when one is stored, replaced or forgotten.
     pub(super) fn follow_failure(&mut self, old: Option<&Alloc>, new: Option<&Alloc>) {
         self.follow_interruption(old, new);
+        self.follow_downtime(old, new);
         let Some(alloc) = old.or(new) else { return };
         let [old, new] = [old, new].map(|alloc| alloc.map_or(DeploymentId::NONE, fails_in));
         relink(&mut self.failing_allocs, old, new, alloc.id);

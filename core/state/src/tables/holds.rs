@@ -2,13 +2,10 @@
 
 use std::sync::Arc;
 
-use model::{
-    Alloc, Eval, EvalStatus, HeldRoom, Hold, Job, JobKey, JobKind, Precedence, QuotaHold, QuotaUse, TaskGroup,
-};
+use model::{Alloc, Eval, EvalStatus, HeldRoom, Hold, Job, JobKey, Precedence, QuotaHold, QuotaUse};
 
 use crate::State;
 use crate::columns::Room;
-use crate::storage::unclaimed_disks;
 
 /// The reason why room is held.
 #[derive(Debug, Clone, Copy)]
@@ -71,22 +68,10 @@ impl State {
     #[must_use]
     pub fn precedence(&self, job: &Job, priority: u8) -> Precedence {
         let mut precedence = Precedence::of(job, priority);
-        if job.create_index < job.job_modify_index && self.lacks_instance_with_data(job) {
+        if job.create_index < job.job_modify_index && !self.down_instances(job).is_empty() {
             precedence.age.0 = job.create_index;
         }
         precedence
-    }
-
-    fn lacks_instance_with_data(&self, job: &Job) -> bool {
-        if job.kind() != JobKind::Service || !job.task_groups.iter().any(TaskGroup::may_have_home) {
-            return false;
-        }
-        let key = job.key();
-        let with_data = self.allocs_of_job(&key).filter(|alloc| {
-            let group = job.group(&alloc.group);
-            group.is_some_and(|group| group.may_have_home() && i64::from(alloc.index) < group.count)
-        });
-        !unclaimed_disks(job, with_data).is_empty()
     }
 
     /// Returns the holds on quotas that are in force.

@@ -14,6 +14,7 @@ use model::{
 };
 
 use super::holds::{ActiveHold, HoldPurpose};
+use super::unsettled::has_failed_for_good;
 use crate::State;
 use crate::reschedule::will_be_rescheduled;
 use crate::storage::{VolumeOwners, unclaimed_disks};
@@ -145,13 +146,7 @@ impl State {
                 && eval.modify_index >= broken_at
                 && members.iter().any(|alloc| eval.failed.contains_key(&alloc.group))
         };
-        let has_failed_for_good = |alloc: &Alloc| {
-            (alloc.client, alloc.desired) == (ClientStatus::Failed, DesiredStatus::Run)
-                && alloc.next.is_none()
-                && alloc.gang().is_some()
-                && !will_be_rescheduled(alloc)
-        };
         !self.open_evals_of_job(key).any(|eval| has_tried(eval))
-            && !self.allocs_of_job(key).any(|alloc| has_failed_for_good(alloc))
+            && !self.allocs_of_job(key).any(|alloc| alloc.gang().is_some() && has_failed_for_good(alloc))
     }
 }

@@ -115,6 +115,7 @@ impl State {
         self.orders.follow_job(&key, replaced.as_deref(), Some(&job));
         self.index_dependencies(&key, replaced.as_deref(), Some(&job));
         self.follow_demand(replaced.as_deref(), Some(&job));
+        self.follow_stability(&key, Some(&job));
         self.indexes.set(Table::Jobs, self.index);
     }
 
@@ -124,6 +125,7 @@ impl State {
         self.orders.follow_job(key, Some(&removed), None);
         self.index_dependencies(key, Some(&removed), None);
         self.follow_demand(Some(&removed), None);
+        self.follow_stability(key, None);
         self.system_jobs.remove(key);
         self.job_versions.remove(key);
         self.submissions.remove(key);
@@ -179,6 +181,7 @@ impl State {
             let replaced = std::mem::replace(current, Arc::clone(&job));
             self.orders.follow_job(key, Some(&replaced), Some(&job));
             self.follow_demand(Some(&replaced), Some(&job));
+            self.follow_stability(key, Some(&job));
         }
         if let Some(versions) = self.job_versions.get_mut(key) {
             versions.insert(job.version, job);

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use model::{Alloc, Job, NodeId};
+use model::{Alloc, Job, JobKind, NodeId};
 use state::State;
 
 use crate::combined::job_file::SHARED_VOLUME;
@@ -83,7 +83,28 @@ pub(super) fn is_within_quota(state: &State, job: &Job, instances: usize) -> boo
     let used: u64 =
         state.allocs().filter(|alloc| !alloc.client_terminal()).map(|alloc| all_cpu(&alloc.job)).sum();
     state.quota_of(&job.namespace).is_none()
-        || used + all_cpu(job) * instances as u64 <= QUOTA_MHZ.unsigned_abs()
+        || used + kept_from(state, job) + all_cpu(job) * instances as u64 <= QUOTA_MHZ.unsigned_abs()
+}
+
+/// Returns the quota of other services' instances with data that have run and are down. System jobs pass that.
+fn kept_from(state: &State, job: &Job) -> u64 {
+    let others = state.jobs().filter(|other| {
+        job.kind() != JobKind::System
+            && other.id != job.id
+            && other.kind() == JobKind::Service
+            && !other.stop
+            && other.task_groups[0].may_have_home()
+    });
+    let kept = others.flat_map(|other| {
+        (0..other.task_groups[0].count).filter_map(|index| {
+            let key = other.key();
+            let own: Vec<_> =
+                state.allocs_of_job(&key).filter(|alloc| i64::from(alloc.index) == index).collect();
+            let last = own.iter().max_by_key(|alloc| alloc.create_index)?;
+            own.iter().all(|alloc| alloc.client_terminal()).then(|| all_cpu(&last.job))
+        })
+    });
+    kept.sum()
 }
 
 /// The tasks of different hooks do not run at the same time.

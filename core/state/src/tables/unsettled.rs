@@ -1,0 +1,83 @@
+//! Services with data that may need more than they use: an instance is down, or a new version has yet to prove itself.
+
+use std::sync::Arc;
+
+use model::{Alloc, ClientStatus, DesiredStatus, Job, JobKey, JobKind, TaskGroup};
+
+use crate::State;
+use crate::reschedule::will_be_rescheduled;
+use crate::storage::{may_be_unclaimed, unclaimed_disks};
+
+/// Whether an allocation of a service with data has ended or been stopped, and names no successor.
+pub(crate) fn may_be_down(alloc: &Alloc) -> bool {
+    alloc.job.kind() == JobKind::Service
+        && may_be_unclaimed(alloc)
+        && alloc.task_group().is_some_and(TaskGroup::may_have_home)
+}
+
+/// Whether a job is a service with data, in a version that `auto_revert` may have registered or may take back.
+pub(crate) fn is_unproven(job: &Job) -> bool {
+    job.kind() == JobKind::Service
+        && job.version > 0
+        && !job.stable
+        && !job.stop
+        && job.task_groups.iter().any(|group| group.may_have_home() && group.rolling_update().is_some())
+}
+
+/// Whether an allocation has failed with no `reschedule` attempt left.
+pub(super) fn has_failed_for_good(alloc: &Alloc) -> bool {
+    (alloc.client, alloc.desired) == (ClientStatus::Failed, DesiredStatus::Run)
+        && alloc.next.is_none()
+        && !will_be_rescheduled(alloc)
+}
+
+impl State {
+    /// Returns the services of which an instance with data may be down, or whose version is unproven. Some come twice.
+    pub fn unsettled_services(&self) -> impl Iterator<Item = &JobKey> {
+        self.maybe_down.keys().chain(&self.unproven)
+    }
+
+    /// Returns the last allocations of a service's instances with data that are down, and will start again.
+    #[must_use]
+    pub fn down_instances(&self, job: &Job) -> Vec<&Arc<Alloc>> {
+        if job.kind() != JobKind::Service || job.stop {
+            return Vec::new();
+        }
+        let key = job.key();
+        if !self.maybe_down.contains_key(&key) {
+            return Vec::new();
+        }
+
+        let with_data = self.allocs_of_job(&key).filter(|alloc| {
+            let group = job.group(&alloc.group);
+            group.is_some_and(|group| group.may_have_home() && i64::from(alloc.index) < group.count)
+        });
+        let mut down = unclaimed_disks(job, with_data);
+        let is_gang_over = down.iter().any(|alloc| alloc.gang().is_some() && has_failed_for_good(alloc));
+        down.retain(|alloc| if alloc.gang().is_some() { !is_gang_over } else { !has_failed_for_good(alloc) });
+        down
+    }
+
+    /// Keeps the index when an allocation is stored, replaced or forgotten.
+    pub(super) fn follow_downtime(&mut self, old: Option<&Alloc>, new: Option<&Alloc>) {
+        match [old, new].map(|alloc| alloc.filter(|alloc| may_be_down(alloc))) {
+            [None, Some(alloc)] => *self.maybe_down.entry(self.key_of(&alloc.job)).or_default() += 1,
+            [Some(alloc), None] => {
+                let key = self.key_of(&alloc.job);
+                if let Some(count) = self.maybe_down.remove(&key).filter(|count| *count > 1) {
+                    self.maybe_down.insert(key, count - 1);
+                }
+            }
+            [None, None] | [Some(_), Some(_)] => {}
+        }
+    }
+
+    /// Keeps the index when the current version of a job is stored or forgotten.
+    pub(super) fn follow_stability(&mut self, key: &JobKey, job: Option<&Job>) {
+        if job.is_some_and(is_unproven) {
+            self.unproven.insert(key.clone());
+        } else if self.unproven.contains(key) {
+            self.unproven.remove(key);
+        }
+    }
+}
