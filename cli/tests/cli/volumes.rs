@@ -35,6 +35,24 @@ fn a_volume_is_made_and_deleted() {
 }
 
 #[test]
+fn a_new_volume_is_watched_in_the_namespace_of_its_file() {
+    let volume = |state| json!({ "ID": "333dc0f2", "Name": "data", "Namespace": "shop", "State": state });
+    let agent = Agent::start(&[
+        ("PUT /v1/volume/host/create", 200, &json!({ "Volume": volume("pending") }).to_string()),
+        ("GET /v1/volume/host/333dc0f2", 200, &volume("ready").to_string()),
+    ]);
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("data.hcl");
+    let text = "name = \"data\"\nnamespace = \"shop\"\ntype = \"host\"\nplugin_id = \"mkdir\"\n";
+    std::fs::write(&file, text).unwrap();
+
+    let ran = run(&["volume", "create", "-address", &agent.address, file.to_str().unwrap()]);
+    let asked = agent.asked();
+    assert_eq!(ran.code, 0, "{}", ran.err);
+    assert!(asked.iter().any(|line| line.starts_with("GET") && line.contains("namespace=shop")), "{asked:?}");
+}
+
+#[test]
 fn deleting_a_claimed_volume_names_the_job() {
     let id = "333dc0f2-6a0f-e033-d1a3-ac9aa3d47fc5";
     let claims = json!([

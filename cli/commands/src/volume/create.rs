@@ -152,6 +152,7 @@ async fn create_csi(context: &Context<'_>, client: &Client, volume: Value) -> Co
 
 /// Waits until a volume is ready, and returns it.
 async fn follow(client: &Client, made: &VolumeView) -> Result<Value, CommandError> {
+    let client = client.scoped(None, Some(made.namespace.as_str()).filter(|namespace| !namespace.is_empty()));
     for _ in 0..PATIENCE {
         let response = client.volumes().info(&made.id, Query::default()).await;
         let volume = response.map_err(|error| CommandError::request("reading volume", &error))?;
