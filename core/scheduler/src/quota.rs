@@ -3,6 +3,7 @@
 //! The same rule decides when a plan is made and when it is committed, so that a quota is never exceeded by a plan.
 //! The concurrency limit of a parameterized job is enforced in the same way.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use model::{
@@ -18,6 +19,7 @@ use crate::backfill::longest_stay;
 #[derive(Debug, Clone)]
 pub(crate) struct QuotaLedger<'a> {
     state: &'a State,
+    job: JobKey,
     held: Option<QuotaWithUse<'a>>,
     dispatches: Option<DispatchLimit>,
 }
@@ -42,11 +44,16 @@ impl KeptQuota {
     }
 }
 
+type Change = fn(&mut QuotaUse, &QuotaUse);
+
 /// A quota with what is used of it.
 #[derive(Debug, Clone)]
 struct QuotaWithUse<'a> {
     quota: &'a Arc<Quota>,
     used: QuotaUse,
+    /// What the job's allocations count that the plan stops, by group and index. Only a successor gets that before they have ended,
+    /// since only it waits for them.
+    bequests: BTreeMap<(Name, u32), QuotaUse>,
     /// The sum of the holds that the job has to respect, if there are any.
     reserved: Option<QuotaUse>,
     /// The sum of what is kept for the instances of other jobs, if anything is.
@@ -59,6 +66,14 @@ struct QuotaWithUse<'a> {
 }
 
 impl QuotaWithUse<'_> {
+    /// Returns the use without what an allocation inherits.
+    fn used_beside(&self, group: &TaskGroup, heir_of: Option<u32>) -> QuotaUse {
+        let mut used = self.used.clone();
+        let bequest = heir_of.and_then(|index| self.bequests.get(&(Name::from(group.name.as_str()), index)));
+        bequest.into_iter().for_each(|bequest| used.remove(bequest));
+        used
+    }
+
     /// Returns the limits that a request would exceed even if nothing else ran.
     fn exceeded_alone(&self, ask: &QuotaUse) -> Option<Overrun> {
         let limits = self.quota.exceeded(&QuotaUse::default(), ask);
@@ -88,9 +103,10 @@ impl QuotaWithUse<'_> {
 
         // Only the part of the request beyond the entitlement is judged.
         let mut growth = ask.clone();
-        entitled.remove(&self.used);
+        let used = self.used_beside(group, heir_of);
+        entitled.remove(&used);
         growth.remove(&entitled);
-        taken.add(&self.used);
+        taken.add(&used);
         taken.add(ask);
         taken.remove(&growth);
         self.exceeded_if_held(&taken, &growth, "kept for an instance with data")
@@ -125,12 +141,13 @@ impl<'a> QuotaLedger<'a> {
                 quota,
                 entitled: used.clone(),
                 used,
+                bequests: BTreeMap::new(),
                 reserved: None,
                 kept: None,
                 kept_own: Vec::new(),
             }
         });
-        Self { state, held, dispatches: DispatchLimit::awaited_by(state, job) }
+        Self { state, job: job.clone(), held, dispatches: DispatchLimit::awaited_by(state, job) }
     }
 
     /// Leaves to the jobs that are ahead of `job` what is held for them, unless it can backfill.
@@ -199,22 +216,22 @@ impl<'a> QuotaLedger<'a> {
         Name::from(self.held.as_ref().map_or("", |held| held.quota.spec.name.as_str()))
     }
 
-    /// Returns the limits that one more allocation of a group would exceed; none if it may be placed. It gets what is kept for the
+    /// Returns the limits that one more allocation of a group would exceed; none if it may be placed. It gets the quota of the
     /// instance that it is the `heir_of`.
     pub(crate) fn exceeded(&self, group: &TaskGroup, heir_of: Option<u32>) -> Option<Overrun> {
         if let Some(limit) = self.reached_limit() {
             return Some(Overrun { kind: LimitKind::Concurrency, limits: vec![limit.reason()] });
         }
         let held = self.held.as_ref()?;
-        let ask = QuotaUse::of(group);
-        let limits = held.quota.exceeded(&held.used, &ask);
+        let (used, ask) = (held.used_beside(group, heir_of), QuotaUse::of(group));
+        let limits = held.quota.exceeded(&used, &ask);
         if !limits.is_empty() {
             return held.exceeded_alone(&ask).or(Some(Overrun { kind: LimitKind::Quota, limits }));
         }
 
         held.exceeded_beside_kept(group, heir_of, &ask).or_else(|| {
             let mut taken = held.reserved.clone()?;
-            taken.add(&held.used);
+            taken.add(&used);
             held.kept.iter().for_each(|kept| taken.add(kept));
             held.exceeded_if_held(&taken, &ask, "held for a job ahead")
         })
@@ -240,21 +257,43 @@ impl<'a> QuotaLedger<'a> {
     /// Takes what a new allocation of a group counts.
     pub(crate) fn take(&mut self, group: &TaskGroup, heir_of: Option<u32>) {
         if let Some(held) = &mut self.held {
-            held.used.add(&QuotaUse::of(group));
+            let mut ask = QuotaUse::of(group);
+            let bequest =
+                heir_of.and_then(|index| held.bequests.remove(&(Name::from(group.name.as_str()), index)));
+            bequest.iter().for_each(|bequest| ask.remove(bequest));
+            held.used.add(&ask);
             for kept in held.kept_own.extract_if(.., |kept| kept.is_for(group, heir_of)) {
                 held.entitled.add(&kept.amounts);
             }
         }
     }
 
-    /// Gives back what an allocation counts that the plan stops.
+    /// Leaves what an allocation counts that the plan stops to its successor.
     pub(crate) fn stop(&mut self, alloc: &Alloc) {
-        self.change(alloc, QuotaUse::remove);
+        self.change(alloc, alloc.index, QuotaUse::add, QuotaUse::remove);
+    }
+
+    /// Gives back what a stopped allocation of the job counts, as if it had ended.
+    pub(crate) fn end(&mut self, alloc: &Alloc) {
+        self.unstop(alloc);
+        if let Some((held, group)) =
+            self.held.as_mut().zip(alloc.task_group()).filter(|_| !alloc.is_terminal())
+        {
+            held.used.remove(&QuotaUse::of(group));
+        }
+    }
+
+    /// Moves what a stopped allocation leaves from one instance to another, since its successor has another number.
+    pub(crate) fn renumber(&mut self, alloc: &Alloc, from: u32, to: u32) {
+        if from != to {
+            self.change(alloc, from, QuotaUse::remove, QuotaUse::add);
+            self.change(alloc, to, QuotaUse::add, QuotaUse::remove);
+        }
     }
 
     /// Counts an allocation again whose stop was taken back.
     pub(crate) fn unstop(&mut self, alloc: &Alloc) {
-        self.change(alloc, QuotaUse::add);
+        self.change(alloc, alloc.index, QuotaUse::remove, QuotaUse::add);
     }
 
     /// Takes what plans place that the state does not hold yet. What they stop counts until the state has it.
@@ -281,12 +320,17 @@ impl<'a> QuotaLedger<'a> {
         }
     }
 
-    fn change(&mut self, alloc: &Alloc, change: fn(&mut QuotaUse, &QuotaUse)) {
-        if alloc.is_terminal() || !self.counts(&alloc.job.namespace) {
+    /// Members of a gang start together, and the instances of a system job have no numbers. Those leave theirs to the whole plan.
+    fn change(&mut self, alloc: &Alloc, heir: u32, of_bequest: Change, of_use: Change) {
+        let Some((held, group)) = self.held.as_mut().zip(alloc.task_group()) else { return };
+        if alloc.is_terminal() || alloc.job_key() != self.job {
             return;
         }
-        if let (Some(held), Some(group)) = (&mut self.held, alloc.task_group()) {
-            change(&mut held.used, &QuotaUse::of(group));
+        let amounts = QuotaUse::of(group);
+        if alloc.gang().is_some() || alloc.job.kind().is_system() {
+            of_use(&mut held.used, &amounts);
+        } else {
+            of_bequest(held.bequests.entry((Name::clone(&alloc.group), heir)).or_default(), &amounts);
         }
     }
 

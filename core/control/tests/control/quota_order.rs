@@ -266,3 +266,19 @@ fn younger_jobs_leave_it_to_a_service_that_grows() {
     ["a", "b"].into_iter().for_each(|id| farm.finish(id));
     farm.expect("d db", "late");
 }
+
+#[test]
+fn only_its_successor_gets_the_quota_of_an_allocation_that_is_still_stopping() {
+    let mut farm = farm();
+    let version = |units| Job {
+        task_groups: vec![model::TaskGroup { count: 6, ..sized("work", units).task_groups[0].clone() }]
+            .into(),
+        ..sized("work", 1)
+    };
+    farm.submit(version(2));
+    crate::servers::register(&mut farm.cluster, version(1), 9_000);
+    assert_eq!(Vec::from_iter(farm.live("work").iter().map(|alloc| alloc.index)), [0, 1]);
+
+    farm.obey();
+    assert_eq!(farm.live("work").len(), 4);
+}

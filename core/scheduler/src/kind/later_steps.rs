@@ -33,7 +33,7 @@ impl Writer<'_, '_> {
             self.snapshot.job_version(&previous.job_key(), previous.job.version).filter(|job| job.stable);
         let has_returned = stable.is_some_and(|job| {
             let as_before = PendingPlacement { job: Arc::clone(job), ..place.clone() };
-            self.in_room_of(place.stop_previous.then_some(previous), |writer| {
+            self.in_room_of(place.stop_previous.then_some(previous), place.index, |writer| {
                 writer.place_at_home(outcome, &as_before)
             })
         });

@@ -47,7 +47,7 @@ impl Writer<'_, '_> {
         unplaced.updates.retain(|place| !self.update(place, |writer| attempt(writer, place)));
         unplaced.others.retain(|place| {
             let leaving = place.previous.as_deref().filter(|_| place.stop_previous);
-            !self.in_room_of(leaving, |writer| attempt(writer, place))
+            !self.in_room_of(leaving, place.index, |writer| attempt(writer, place))
         });
 
         let waits = |place: &PendingPlacement| !place.canary && waiting.contains(&place.index);

@@ -190,23 +190,26 @@ impl<'a> Writer<'_, 'a> {
         place: &PendingPlacement,
         attempt: impl FnOnce(&mut Self) -> bool,
     ) -> bool {
-        let has_succeeded = self.in_room_of(place.previous.as_deref(), attempt);
+        let has_succeeded = self.in_room_of(place.previous.as_deref(), place.index, attempt);
         if let Some(previous) = place.previous.as_ref().filter(|_| has_succeeded) {
             self.builder.stop(&Stop::new(Arc::clone(previous), StopReason::Updating));
         }
         has_succeeded
     }
 
-    /// Frees the room of an allocation for an attempt at a placement, and gives it back if that fails.
+    /// Frees the room of an allocation for an attempt to place the instance `heir`, and gives it back if that fails.
     pub(super) fn in_room_of(
         &mut self,
         leaving: Option<&Alloc>,
+        heir: u32,
         attempt: impl FnOnce(&mut Self) -> bool,
     ) -> bool {
         let Some(alloc) = leaving else { return attempt(self) };
         self.placer.stop(alloc);
+        self.placer.renumber(alloc, alloc.index, heir);
         let is_placed = attempt(self);
         if !is_placed {
+            self.placer.renumber(alloc, heir, alloc.index);
             self.placer.unstop(alloc);
         }
         is_placed

@@ -113,6 +113,11 @@ impl Placer<'_> {
         result
     }
 
+    /// Has another instance inherit the quota of an allocation that the plan stops.
+    pub(crate) fn renumber(&mut self, alloc: &Alloc, from: u32, to: u32) {
+        self.quota.renumber(alloc, from, to);
+    }
+
     /// Leaves it to the nodes alone whether something fits.
     pub(crate) fn ignore_quota(&mut self) {
         self.quota.lift();
@@ -243,6 +248,7 @@ impl Placer<'_> {
     pub(crate) fn vacate(&mut self, alloc: &Alloc) {
         if alloc.job_key() == self.eval.job {
             self.stop(alloc);
+            self.quota.end(alloc);
         } else if let Some(row) = self.cluster.free(alloc) {
             self.refresh(row);
         }

@@ -439,7 +439,6 @@ impl<'a> Placer<'a> {
         let PreemptingSelection { selection, evicted } = chosen;
         for alloc in &evicted {
             self.cluster.free(alloc);
-            self.quota.stop(alloc);
             self.evicted.add(alloc);
         }
         let Selection { row, after, scores, runners_up } = selection;

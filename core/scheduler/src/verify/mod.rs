@@ -2,6 +2,7 @@
 
 mod homes;
 mod prefetch;
+mod quota;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter::once;
@@ -18,11 +19,11 @@ use crate::evicted_gangs::evict_whole_gangs;
 use crate::feasible::{DistinctHosts, DistinctProperty, GroupFilter, Mounts, in_scope};
 use crate::held_room::BindingHolds;
 use crate::kept_free::{KeptFree, beside, has_hardware};
-use crate::kept_quota::kept_for_namespace;
 use crate::lazy_use::LazyUse;
 use crate::quota::QuotaLedger;
 use crate::shared_ports::SharedPorts;
 use crate::usage::Claim;
+use quota::quota_for;
 
 /// Placements from which a plan is first looked at as a whole. For fewer it saves less than a conflict would cost.
 const MANY: usize = 64;
@@ -199,19 +200,12 @@ impl<'a> Verifier<'a> {
         let gone = gone.filter(|stop| stop.client.is_some_and(model::ClientStatus::is_terminal));
         let leaving = mine.chain(gone.map(|stop| stop.id)).filter(|id| !kept.contains(id));
         let each: BTreeSet<AllocId> = leaving.collect();
-        let mut quota = QuotaLedger::of(state, &plan.job);
-        quota.expect(&plan.job, in_flight);
-        if let Some(job) = state.job(&plan.job) {
-            quota.respect_holds(job, plan.priority, state.now);
-            quota.respect_kept(job, kept_for_namespace(state, &job.namespace));
-            quota.pool_own();
-        }
+        let quota = quota_for(state, plan, in_flight, &each);
         let mut leaving: BTreeMap<NodeId, Vec<&Alloc>> = BTreeMap::new();
-        for alloc in each.into_iter().filter_map(|id| state.alloc(id)) {
-            quota.stop(alloc);
-            if !alloc.client_terminal() {
-                leaving.entry(alloc.node).or_default().push(alloc);
-            }
+        for alloc in
+            each.into_iter().filter_map(|id| state.alloc(id)).filter(|alloc| !alloc.client_terminal())
+        {
+            leaving.entry(alloc.node).or_default().push(alloc);
         }
         let incoming = incoming(state, in_flight);
         let mut groups = plan.placements.iter().filter_map(|run| {
@@ -257,10 +251,10 @@ impl<'a> Verifier<'a> {
             }
             let ask = GroupAsk::of(group);
             for placement in &run.placements {
-                if self.quota.exceeded(group, None).is_some() {
+                if self.quota.exceeded(group, Some(placement.index)).is_some() {
                     return false;
                 }
-                self.quota.take(group, None);
+                self.quota.take(group, Some(placement.index));
                 placed.push(Incoming { job, group, ask, placement });
             }
         }
@@ -285,7 +279,7 @@ impl<'a> Verifier<'a> {
     /// Large plans get here only if [`Self::takes_all`] says no. A new check of a node belongs in [`Self::has_room`], which
     /// both ask; any other also needs a line in `takes_all`, and a case in `seeded` of the tests.
     fn rule(&mut self, job: &Job, task_group: &TaskGroup, placement: &Placement) -> Ruling {
-        if self.quota.exceeded(task_group, None).is_some() {
+        if self.quota.exceeded(task_group, Some(placement.index)).is_some() {
             return Ruling::Rejected;
         }
         let ruling = self.find_room(job, task_group, placement);
@@ -294,7 +288,7 @@ impl<'a> Verifier<'a> {
             Ruling::Repaired(node, _) => node,
             Ruling::Rejected => return ruling,
         };
-        self.quota.take(task_group, None);
+        self.quota.take(task_group, Some(placement.index));
         self.csi.take(placement.id, node, job, task_group, placement.index);
         ruling
     }
