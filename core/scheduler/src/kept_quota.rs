@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 
 use model::{Alloc, Job, Name, QuotaUse, TaskGroup, Timestamp};
 use state::State;
+use state::tables::counts_for_quota;
 
 use crate::growth::{holders, is_larger};
 use crate::quota::KeptQuota;
@@ -69,7 +70,7 @@ fn for_revert(state: &State, stable: &Job) -> QuotaUse {
         (0..group.count).for_each(|_| of_job.add(&ask));
     }
     let key = stable.key();
-    let counted = state.allocs_of_job(&key).filter(|alloc| !alloc.client_terminal());
+    let counted = state.allocs_of_job(&key).filter(|alloc| counts_for_quota(alloc));
     counted.filter_map(|alloc| alloc.task_group()).for_each(|group| of_job.remove(&QuotaUse::of(group)));
 
     let mut returned = of_instances.clone();
@@ -86,7 +87,7 @@ pub(crate) fn kept_for_namespace(state: &State, namespace: &str) -> Vec<KeptQuot
 /// Returns what an instance of a group needs beyond what its last allocation counts.
 fn beyond_use(last: &Alloc, needed: &TaskGroup) -> QuotaUse {
     let mut amounts = QuotaUse::of(needed);
-    if let Some(group) = last.task_group().filter(|_| !last.client_terminal()) {
+    if let Some(group) = last.task_group().filter(|_| counts_for_quota(last)) {
         amounts.remove(&QuotaUse::of(group));
     }
     amounts

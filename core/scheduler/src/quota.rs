@@ -276,9 +276,8 @@ impl<'a> QuotaLedger<'a> {
     /// Gives back what a stopped allocation of the job counts, as if it had ended.
     pub(crate) fn end(&mut self, alloc: &Alloc) {
         self.unstop(alloc);
-        if let Some((held, group)) =
-            self.held.as_mut().zip(alloc.task_group()).filter(|_| !alloc.is_terminal())
-        {
+        let counts = !alloc.is_terminal() && alloc.job_key() == self.job;
+        if let Some((held, group)) = self.held.as_mut().zip(alloc.task_group()).filter(|_| counts) {
             held.used.remove(&QuotaUse::of(group));
         }
     }
@@ -327,7 +326,8 @@ impl<'a> QuotaLedger<'a> {
             return;
         }
         let amounts = QuotaUse::of(group);
-        if alloc.gang().is_some() || alloc.job.kind().is_system() {
+        let joins_gang = || self.state.job(&self.job).is_some_and(|job| job.gang_of(&alloc.group).is_some());
+        if alloc.gang().is_some() || joins_gang() || alloc.job.kind().is_system() {
             of_use(&mut held.used, &amounts);
         } else {
             of_bequest(held.bequests.entry((Name::clone(&alloc.group), heir)).or_default(), &amounts);

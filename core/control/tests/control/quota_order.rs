@@ -2,7 +2,9 @@
 
 use control::queue::queues;
 use control::request::{Operation, admit};
-use model::{ClientStatus, Job, LimitKind, Nanos, Parameterized, Update, WaitReason};
+use model::{
+    ClientStatus, Job, LimitKind, Nanos, NetworkAsk, Parameterized, PortAsk, TaskGroup, Update, WaitReason,
+};
 use state::Command;
 use state::apply::JobRegistration;
 
@@ -10,7 +12,7 @@ use crate::dependencies::chained;
 use crate::farm::{Farm, as_service, cpu_only, lasting, pinned, with_cpu};
 use crate::holds::with_unplaceable_group;
 use crate::quotas::{allow, hold};
-use crate::servers::registration;
+use crate::servers::{register, registration};
 
 /// The memory of one allocation.
 const UNIT_MB: i64 = 256;
@@ -271,14 +273,42 @@ fn younger_jobs_leave_it_to_a_service_that_grows() {
 fn only_its_successor_gets_the_quota_of_an_allocation_that_is_still_stopping() {
     let mut farm = farm();
     let version = |units| Job {
-        task_groups: vec![model::TaskGroup { count: 6, ..sized("work", units).task_groups[0].clone() }]
-            .into(),
+        task_groups: vec![TaskGroup { count: 6, ..sized("work", units).task_groups[0].clone() }].into(),
         ..sized("work", 1)
     };
     farm.submit(version(2));
-    crate::servers::register(&mut farm.cluster, version(1), 9_000);
+    register(&mut farm.cluster, version(1), 9_000);
     assert_eq!(Vec::from_iter(farm.live("work").iter().map(|alloc| alloc.index)), [0, 1]);
 
     farm.obey();
     assert_eq!(farm.live("work").len(), 4);
+}
+
+#[test]
+fn instances_become_a_gang_of_another_shape_within_a_full_quota() {
+    let mut farm = farm();
+    farm.submit(as_service(cpu_only("web", 4)));
+    let mut joined = as_service(sized("web", 2));
+    (joined.task_groups[0].count, joined.task_groups[0].gang) = (2, Some(model::Gang::default()));
+    farm.submit(joined);
+    assert_eq!(Vec::from_iter(farm.live("web").iter().map(|alloc| alloc.job.version)), [1, 1]);
+}
+
+#[test]
+fn groups_swap_their_ports_and_sizes_within_a_full_quota() {
+    let version = |groups: [(i64, i64); 2]| {
+        let group = |(name, (units, value)): (&str, (i64, i64))| {
+            let host_network = "default".to_owned();
+            let port = PortAsk { label: "main".to_owned(), value, host_network, ..PortAsk::default() };
+            let networks = vec![NetworkAsk { reserved_ports: vec![port], ..NetworkAsk::default() }];
+            let group = pinned(as_service(sized("web", units)), 1).task_groups[0].clone();
+            TaskGroup { name: name.to_owned(), networks, ..group }
+        };
+        let task_groups = Vec::from_iter(["a", "b"].into_iter().zip(groups).map(group)).into();
+        Job { task_groups, ..as_service(sized("web", 1)) }
+    };
+    let mut farm = farm();
+    farm.submit(version([(3, 80), (1, 81)]));
+    farm.submit(version([(1, 81), (3, 80)]));
+    assert_eq!(Vec::from_iter(farm.live("web").iter().map(|alloc| alloc.job.version)), [1, 1]);
 }

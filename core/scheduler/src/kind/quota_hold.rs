@@ -5,10 +5,9 @@
 use std::ops::Bound;
 use std::sync::Arc;
 
-use model::{
-    Alloc, ClientStatus, EvalStatus, JobKey, JobKind, LimitKind, Quota, QuotaHold, QuotaUse, Timestamp,
-};
+use model::{Alloc, EvalStatus, JobKey, JobKind, LimitKind, Quota, QuotaHold, QuotaUse, Timestamp};
 use state::State;
+use state::tables::counts_for_quota;
 
 use super::hold::wanted;
 use crate::backfill::latest_end;
@@ -115,9 +114,5 @@ fn work_of<'s>(state: &'s State, quota: &'s str) -> impl Iterator<Item = &'s Arc
         let from_first = (Bound::Included(JobKey::new(namespace, "")), Bound::Unbounded);
         state.jobs_in(from_first).take_while(move |job| job.namespace == namespace)
     });
-    // One that was stopped on a disconnected node has given its quota back already.
-    jobs.flat_map(|job| state.allocs_of_job(&job.key())).filter(|alloc| {
-        let is_abandoned = alloc.desired.is_terminal() && alloc.client == ClientStatus::Unknown;
-        !alloc.client_terminal() && !is_abandoned
-    })
+    jobs.flat_map(|job| state.allocs_of_job(&job.key())).filter(|alloc| counts_for_quota(alloc))
 }

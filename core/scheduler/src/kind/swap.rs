@@ -79,7 +79,7 @@ impl Writer<'_, '_> {
     /// Stops all predecessors before it places anything. Returns the instances that find no node, or would have to leave their data.
     fn swap(&mut self, outcomes: &[GroupOutcome], unplaced: &[Unplaced<'_>]) -> Vec<Instance> {
         for previous in unplaced.iter().flat_map(|group| &group.updates).flat_map(|place| &place.previous) {
-            self.placer.stop(previous);
+            self.placer.stop_for_all(previous);
             self.builder.stop(&Stop::new(Arc::clone(previous), StopReason::Updating));
         }
         // A part of it could put an instance beside one that was to leave.

@@ -113,6 +113,12 @@ impl Placer<'_> {
         result
     }
 
+    /// Like [`Self::stop`], but any placement may have its quota. That cannot be taken back.
+    pub(crate) fn stop_for_all(&mut self, alloc: &Alloc) {
+        self.stop(alloc);
+        self.quota.end(alloc);
+    }
+
     /// Has another instance inherit the quota of an allocation that the plan stops.
     pub(crate) fn renumber(&mut self, alloc: &Alloc, from: u32, to: u32) {
         self.quota.renumber(alloc, from, to);
@@ -247,8 +253,7 @@ impl Placer<'_> {
     /// Frees the room of any job's allocation, as if it had ended.
     pub(crate) fn vacate(&mut self, alloc: &Alloc) {
         if alloc.job_key() == self.eval.job {
-            self.stop(alloc);
-            self.quota.end(alloc);
+            self.stop_for_all(alloc);
         } else if let Some(row) = self.cluster.free(alloc) {
             self.refresh(row);
         }

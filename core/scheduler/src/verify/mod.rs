@@ -23,7 +23,7 @@ use crate::lazy_use::LazyUse;
 use crate::quota::QuotaLedger;
 use crate::shared_ports::SharedPorts;
 use crate::usage::Claim;
-use quota::quota_for;
+use quota::{heir_of, quota_for};
 
 /// Placements from which a plan is first looked at as a whole. For fewer it saves less than a conflict would cost.
 const MANY: usize = 64;
@@ -251,10 +251,10 @@ impl<'a> Verifier<'a> {
             }
             let ask = GroupAsk::of(group);
             for placement in &run.placements {
-                if self.quota.exceeded(group, Some(placement.index)).is_some() {
+                if self.quota.exceeded(group, heir_of(group, placement)).is_some() {
                     return false;
                 }
-                self.quota.take(group, Some(placement.index));
+                self.quota.take(group, heir_of(group, placement));
                 placed.push(Incoming { job, group, ask, placement });
             }
         }
@@ -279,7 +279,7 @@ impl<'a> Verifier<'a> {
     /// Large plans get here only if [`Self::takes_all`] says no. A new check of a node belongs in [`Self::has_room`], which
     /// both ask; any other also needs a line in `takes_all`, and a case in `seeded` of the tests.
     fn rule(&mut self, job: &Job, task_group: &TaskGroup, placement: &Placement) -> Ruling {
-        if self.quota.exceeded(task_group, Some(placement.index)).is_some() {
+        if self.quota.exceeded(task_group, heir_of(task_group, placement)).is_some() {
             return Ruling::Rejected;
         }
         let ruling = self.find_room(job, task_group, placement);
@@ -288,7 +288,7 @@ impl<'a> Verifier<'a> {
             Ruling::Repaired(node, _) => node,
             Ruling::Rejected => return ruling,
         };
-        self.quota.take(task_group, Some(placement.index));
+        self.quota.take(task_group, heir_of(task_group, placement));
         self.csi.take(placement.id, node, job, task_group, placement.index);
         ruling
     }

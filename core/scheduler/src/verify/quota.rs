@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use model::{AllocId, Plan};
+use model::{AllocId, Placement, Plan, TaskGroup};
 use state::State;
 
 use crate::kept_quota::kept_for_namespace;
+use crate::place::Request;
 use crate::quota::QuotaLedger;
 
 /// Returns what is left after the plans `in_flight`, with the bequests of the `stopped` allocations.
@@ -23,12 +24,23 @@ pub(super) fn quota_for<'a>(
         quota.pool_own();
     }
 
-    stopped.iter().filter_map(|id| state.alloc(*id)).for_each(|alloc| quota.stop(alloc));
-    for placement in plan.placements.iter().flat_map(|run| &run.placements) {
+    for alloc in stopped.iter().filter_map(|id| state.alloc(*id)) {
+        quota.stop(alloc);
+        // Groups that swap their resources are planned as a whole.
+        if plan.all_at_once {
+            quota.end(alloc);
+        }
+    }
+    for placement in plan.placements.iter().flat_map(|run| &run.placements).filter(|_| !plan.all_at_once) {
         let previous = placement.rare.as_ref().map(|rare| rare.previous).filter(|id| stopped.contains(id));
         if let Some(previous) = previous.and_then(|id| state.alloc(id)) {
             quota.renumber(previous, previous.index, placement.index);
         }
     }
     quota
+}
+
+/// Returns the instance whose quota a placement gets.
+pub(super) fn heir_of(group: &TaskGroup, placement: &Placement) -> Option<u32> {
+    Request { index: placement.index, is_canary: placement.canary, ..Request::default() }.heir_of(group)
 }

@@ -54,6 +54,7 @@ pub(crate) use links::JobLinks;
 pub use namespace_use::{NamespaceUse, Weighed, held_by};
 pub(crate) use orders::Orders;
 pub use outcomes::{ChildOutcome, ChildOutcomes, Outcome};
+pub use quota::counts_for_quota;
 pub use ranges::Span;
 pub use rebalance::{MovePhase, PlannedMove, Rebalance, RebalanceGoal, RebalanceStatus};
 pub use rolling_restart::{RestartStatus, RollingRestart};

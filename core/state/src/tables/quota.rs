@@ -77,8 +77,8 @@ impl State {
         if self.quotas.is_empty() {
             return;
         }
-        let old = old.filter(|alloc| counts(alloc));
-        let new = new.filter(|alloc| counts(alloc));
+        let old = old.filter(|alloc| counts_for_quota(alloc));
+        let new = new.filter(|alloc| counts_for_quota(alloc));
         if let (Some(old), Some(new)) = (old, new)
             && Arc::ptr_eq(&old.job, &new.job)
         {
@@ -106,7 +106,7 @@ impl State {
         let mut used = QuotaUse::default();
         let held: Vec<&str> = self.namespaces_of_quota(name).collect();
         if !held.is_empty() {
-            let live = self.allocs().filter(|alloc| counts(alloc));
+            let live = self.allocs().filter(|alloc| counts_for_quota(alloc));
             let mine = live.filter(|alloc| held.contains(&alloc.job.namespace.as_str()));
             mine.for_each(|alloc| used.add(&taken(alloc)));
         }
@@ -115,7 +115,8 @@ impl State {
 }
 
 /// An allocation counts until its tasks have ended. One that was stopped on a disconnected node may never be heard of again.
-fn counts(alloc: &Alloc) -> bool {
+#[must_use]
+pub fn counts_for_quota(alloc: &Alloc) -> bool {
     let is_abandoned = alloc.desired.is_terminal() && alloc.client == ClientStatus::Unknown;
     !alloc.client_terminal() && !is_abandoned
 }
