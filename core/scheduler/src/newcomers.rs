@@ -25,36 +25,40 @@ pub(crate) struct Newcomer {
     pub(crate) blocked: Vec<Arc<Alloc>>,
 }
 
-/// Finds none unless `job` is the version that `auto_revert` has registered.
+/// Finds none unless `job` is the version that `auto_revert` has registered, and has yet to succeed.
 pub(crate) fn newcomers(state: &State, job: &Job) -> Vec<Newcomer> {
-    if !job.task_groups.iter().any(TaskGroup::has_fixed_disk) || !is_auto_revert(state, job) {
+    if job.stable || !job.task_groups.iter().any(TaskGroup::has_fixed_disk) || !is_auto_revert(state, job) {
         return Vec::new();
     }
-    let Some(stable) = state.last_stable(&job.key(), job.version) else { return Vec::new() };
+    let key = job.key();
+    let Some(stable) = state.last_stable(&key, job.version) else { return Vec::new() };
+    let mut failed = (stable.version + 1..job.version).filter_map(|version| state.job_version(&key, version));
+    let Some(since) = failed.next().map(|first| first.job_modify_index) else { return Vec::new() };
 
     let mut by_node = BTreeMap::<NodeId, Vec<Arc<Alloc>>>::new();
     for alloc in data_holders(state, job) {
-        if alloc.gang().is_none() && (alloc.is_terminal() || is_replaced(job, &alloc)) {
+        if alloc.gang().is_none() {
             by_node.entry(alloc.node).or_default().push(alloc);
         }
     }
     let shared = by_node.into_iter().filter(|(_, disks)| disks.len() > 1);
     let shared = shared.filter_map(|(node, disks)| Some((state.node(node)?, disks)));
     let open = shared.filter(|(node, _)| node.is_ready() && in_scope(job, node));
-    open.flat_map(|(node, disks)| on_node(state, job, stable.version, node, disks)).collect()
+    open.flat_map(|(node, disks)| on_node(state, job, since, node, disks)).collect()
 }
 
-fn on_node(state: &State, job: &Job, stable: u64, node: &Node, mut disks: Vec<Arc<Alloc>>) -> Vec<Newcomer> {
+/// The disks that are younger than the index `since` may have to leave, whichever version their instances run.
+fn on_node(state: &State, job: &Job, since: u64, node: &Node, mut disks: Vec<Arc<Alloc>>) -> Vec<Newcomer> {
     let mut used = NodeUse::default();
-    for alloc in
-        state.allocs_on_node(node.id).filter(|alloc| !alloc.is_terminal() && !is_replaced(job, alloc))
-    {
+    for alloc in state.allocs_on_node(node.id).filter(|alloc| {
+        !alloc.is_terminal() && !is_replaced(job, alloc) && disks.iter().all(|disk| disk.id != alloc.id)
+    }) {
         used.add(&Claim::of(alloc));
     }
     let arrived_at = |alloc: &Alloc| {
         // One with a sticky volume could start nowhere else.
         let can_move = job.group(&alloc.group).is_some_and(|group| group.sticky_volumes().next().is_none());
-        let first = first_on_node(state, alloc).filter(|first| can_move && first.job.version > stable);
+        let first = first_on_node(state, alloc).filter(|first| can_move && first.create_index > since);
         first.map(|first| first.create_index)
     };
     disks.sort_by_cached_key(|alloc| (arrived_at(alloc), alloc.index));

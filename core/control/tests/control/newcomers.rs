@@ -7,6 +7,7 @@ use model::{Alloc, DeploymentStatus, NodeId};
 use state::storage::Retention;
 use testkit::node_id;
 
+use crate::resizes::set_paused;
 use crate::returns::{BOTH, last_deployment, play};
 use crate::reverts::{database, drain_now, fail, half_released, idle, live_on};
 use crate::twins::Twins;
@@ -99,4 +100,25 @@ fn the_records_that_tell_the_age_of_a_disk_outlast_the_release() {
     let mut retention = Retention::new(state);
     let kept: Vec<_> = twins.live().iter().map(|alloc| alloc.previous).collect();
     assert!(kept.iter().all(|id| retention.keeps_record(state.alloc(*id).expect("it has a predecessor"))));
+}
+
+#[test]
+fn a_newcomer_with_the_stable_version_leaves_too() {
+    for reopens in [true, false] {
+        let (mut twins, [home, other]) = half_released(database((2, 2_400)), database((2, 1_200)));
+        let older = live_on(&twins, home).remove(0);
+        twins.crash(&older);
+        set_paused(&mut twins, true);
+        drain_now(&mut twins, other);
+        let newcomer = live_on(&twins, home).into_iter().find(|alloc| alloc.id != older.id);
+        assert_eq!(newcomer.as_ref().map(|alloc| alloc.job.version), Some(0));
+        twins.recover(&newcomer.expect("it has moved in"));
+
+        twins.drain(other, !reopens);
+        fail(&mut twins).expect("it is active");
+        play(&mut twins, &BOTH, 120);
+        let stayed: Vec<_> =
+            live_on(&twins, home).iter().map(|alloc| (alloc.index, alloc.job.version)).collect();
+        assert_eq!(stayed, [(older.index, 2)], "reopens: {reopens}");
+    }
 }

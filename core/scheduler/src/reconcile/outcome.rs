@@ -156,15 +156,18 @@ impl GroupOutcome {
                 || self.place.iter().any(|place| place.index == alloc.index && !place.canary))
     }
 
-    /// Stops an outdated allocation whether or not its replacement finds a node.
+    /// Stops an allocation whether or not its replacement finds a node.
     pub(crate) fn replace_at_once(&mut self, alloc: &Arc<Alloc>, job: &Arc<Job>) {
         let is_updated = self.destructive.extract_if(.., |(_, old)| old.id == alloc.id).count() > 0;
         if self.replaces(alloc) || self.stops.iter().any(|stop| stop.alloc.id == alloc.id) {
             return;
         }
         if !is_updated {
+            let was_in_place = self.in_place.extract_if(.., |old| old.id == alloc.id).count() > 0;
+            let counted =
+                if was_in_place { &mut self.desired.in_place_update } else { &mut self.desired.ignore };
+            *counted = counted.saturating_sub(1);
             self.desired.destructive_update += 1;
-            self.desired.ignore = self.desired.ignore.saturating_sub(1);
         }
         self.stops.push(Stop::new(Arc::clone(alloc), StopReason::Updating));
         let place = PendingPlacement::new(alloc.index, job);
