@@ -1,4 +1,5 @@
-//! The quota that instances with data have had and will need again: while they are down, or if `auto_revert` restores a larger version.
+//! The quota that services have had and will need again: for instances with data or in gangs that are down, for the next steps of a
+//! rollout, or if `auto_revert` restores a larger version.
 //!
 //! It follows from the state alone, since the entry that frees it also wakes the jobs that wait. It expires like a hold.
 
@@ -46,37 +47,57 @@ fn kept_for(state: &State, job: &Job, quota: &str) -> Vec<KeptQuota> {
     let is_over = state
         .latest_deployment(&job.key())
         .is_none_or(|latest| latest.job_version == job.version && !latest.status.is_active());
-    if !is_over
-        && is_recent(Timestamp(job.submit_time.unwrap_or(0)))
-        && let Some(stable) = current_revert_target(state, job)
-    {
-        let mut amounts = for_revert(state, stable);
+    let stable = state.last_stable(&job.key(), job.version).filter(|_| !job.stable);
+    if let Some(stable) = stable.filter(|_| !is_over && is_recent(Timestamp(job.submit_time.unwrap_or(0)))) {
+        let used = use_of(state, job);
+        let lacking = |version: &Job| without(total_of(version), &used);
+        let mut amounts = least(lacking(job), &lacking(stable));
+        if current_revert_target(state, job).is_some() {
+            // The rest of the job would give back what it has beyond the stable version.
+            let for_revert = least(lacking_beside_data(state, stable), &lacking(stable));
+            amounts.add(&without(for_revert, &amounts));
+        }
         all.iter().for_each(|restart| amounts.remove(&restart.amounts));
         all.push(kept(None, amounts, false));
     }
     all
 }
 
-/// Returns what the instances with data lack for the version `stable`, less what the rest of their job would give back.
-fn for_revert(state: &State, stable: &Job) -> QuotaUse {
-    let mut of_instances = QuotaUse::default();
+/// Returns what the instances with data lack for the version `stable`.
+fn lacking_beside_data(state: &State, stable: &Job) -> QuotaUse {
+    let mut sum = QuotaUse::default();
     for last in holders(state, stable, TaskGroup::may_have_home) {
-        of_instances.add(&stable.group(&last.group).map_or_default(|group| beyond_use(&last, group)));
+        sum.add(&stable.group(&last.group).map_or_default(|group| beyond_use(&last, group)));
     }
+    sum
+}
 
-    let mut of_job = QuotaUse::default();
-    for group in stable.task_groups.iter() {
+/// Returns what all instances of a version count.
+fn total_of(version: &Job) -> QuotaUse {
+    let mut sum = QuotaUse::default();
+    for group in version.task_groups.iter() {
         let ask = QuotaUse::of(group);
-        (0..group.count).for_each(|_| of_job.add(&ask));
+        (0..group.count).for_each(|_| sum.add(&ask));
     }
-    let key = stable.key();
-    let counted = state.allocs_of_job(&key).filter(|alloc| counts_for_quota(alloc));
-    counted.filter_map(|alloc| alloc.task_group()).for_each(|group| of_job.remove(&QuotaUse::of(group)));
+    sum
+}
 
-    let mut returned = of_instances.clone();
-    returned.remove(&of_job);
-    of_instances.remove(&returned);
-    of_instances
+fn use_of(state: &State, job: &Job) -> QuotaUse {
+    let (key, mut sum) = (job.key(), QuotaUse::default());
+    let counted = state.allocs_of_job(&key).filter(|alloc| counts_for_quota(alloc));
+    counted.filter_map(|alloc| alloc.task_group()).for_each(|group| sum.add(&QuotaUse::of(group)));
+    sum
+}
+
+fn without(mut amounts: QuotaUse, other: &QuotaUse) -> QuotaUse {
+    amounts.remove(other);
+    amounts
+}
+
+/// Returns the smaller amount of each resource.
+fn least(one: QuotaUse, other: &QuotaUse) -> QuotaUse {
+    let excess = without(one.clone(), other);
+    without(one, &excess)
 }
 
 /// Returns what is kept of the quota of a namespace.

@@ -31,7 +31,7 @@ pub struct KeptQuota {
     pub quota: Name,
     /// The service.
     pub job: JobKey,
-    /// The group and index of the instance that will start again. None for a revert, whose part any of the job's groups may use.
+    /// The group and index of the instance that will start again. None for a rollout or a revert, whose part any of the job's groups may use.
     pub(crate) instance: Option<(Name, u32)>,
     pub(crate) amounts: QuotaUse,
     /// Whether the instance will need more than that. Two such would keep each other out, so neither binds the other.
@@ -109,7 +109,7 @@ impl QuotaWithUse<'_> {
         taken.add(&used);
         taken.add(ask);
         taken.remove(&growth);
-        self.exceeded_if_held(&taken, &growth, "kept for an instance with data")
+        self.exceeded_if_held(&taken, &growth, "kept for a service")
     }
 
     fn exceeded_if_held(&self, taken: &QuotaUse, ask: &QuotaUse, why: &str) -> Option<Overrun> {
@@ -161,7 +161,7 @@ impl<'a> QuotaLedger<'a> {
         }
     }
 
-    /// Leaves to instances with data what is kept for them. Only a system job passes that.
+    /// Leaves to services what is kept for them. Only a system job passes that.
     pub(crate) fn respect_kept(&mut self, job: &Job, all: Vec<KeptQuota>) {
         let Some(held) = self.held.as_mut().filter(|_| job.kind() != JobKind::System) else { return };
         let key = job.key();
@@ -224,7 +224,13 @@ impl<'a> QuotaLedger<'a> {
         }
         let held = self.held.as_ref()?;
         let (used, ask) = (held.used_beside(group, heir_of), QuotaUse::of(group));
-        let limits = held.quota.exceeded(&used, &ask);
+        // A successor that adds nothing passes even a quota that was lowered below the use.
+        let (mut total, mut inherited, mut added) = (used.clone(), held.used.clone(), ask.clone());
+        inherited.remove(&used);
+        added.remove(&inherited);
+        total.add(&ask);
+        total.remove(&added);
+        let limits = held.quota.exceeded(&total, &added);
         if !limits.is_empty() {
             return held.exceeded_alone(&ask).or(Some(Overrun { kind: LimitKind::Quota, limits }));
         }

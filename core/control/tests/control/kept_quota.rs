@@ -1,11 +1,11 @@
-//! The quota of instances with data that will start again, or may go back to a larger version.
+//! The quota that a service will need again: after a failure, in the next step of a rollout, or for a revert.
 
 use model::{ClientStatus, DeploymentStatus, Job, LimitKind, Nanos, WaitReason};
 use testkit::node_id;
 
 use crate::farm::{Farm, as_service, cpu_only, pinned};
 use crate::quotas::{allow, hold};
-use crate::resizes::{application, databases, submit};
+use crate::resizes::{application, databases, sized, submit};
 use crate::returns::{BOTH, last_deployment, play, update};
 use crate::reverts::{as_gang, cache, database, fail, idle, reverting, rivals, start};
 use crate::servers::register;
@@ -209,4 +209,41 @@ fn an_instance_keeps_it_while_its_node_is_drained() {
     twins.drain(node_id(1), false);
     play(&mut twins, &BOTH, 10);
     assert_eq!((databases(&twins), rivals(&twins)), (vec![0], 1));
+}
+
+#[test]
+fn a_gang_without_data_keeps_it() {
+    let mut twins = within_quota(as_gang(sized("app", (4, 100))));
+    add_backlog(&mut twins);
+    twins.end(&twins.live()[0], true);
+    play(&mut twins, &BOTH, 100);
+    assert_eq!((twins.live().len(), rivals(&twins)), (4, 0));
+}
+
+#[test]
+fn a_rollout_keeps_what_one_step_frees_for_the_next() {
+    let version = |(count, units)| weighing(sized("app", (count, 100)), units);
+    let mut renamed = version((4, 1));
+    renamed.task_groups[0].name = "renamed".to_owned();
+    for (old, new) in [((2, 2), version((4, 1))), ((4, 1), version((2, 2))), ((4, 1), renamed)] {
+        let mut twins = within_quota(version(old));
+        play(&mut twins, &BOTH, 20);
+        add_backlog(&mut twins);
+        submit(&mut twins, new);
+        play(&mut twins, &BOTH, 200);
+        assert_eq!(
+            (last_deployment(&twins), rivals(&twins)),
+            ((1, DeploymentStatus::Successful), 0),
+            "{old:?}"
+        );
+    }
+}
+
+#[test]
+fn a_service_shrinks_into_a_quota_that_was_lowered() {
+    let mut twins = within_quota(weighing(sized("app", (2, 100)), 2));
+    allow(&mut twins.cluster, 2 * UNIT_MB);
+    submit(&mut twins, sized("app", (2, 100)));
+    play(&mut twins, &BOTH, 60);
+    assert_eq!(last_deployment(&twins), (1, DeploymentStatus::Successful));
 }

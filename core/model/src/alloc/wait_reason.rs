@@ -14,7 +14,7 @@ pub enum LimitKind {
     Quota,
     /// That quota, which would be too small even if nothing else ran.
     WholeQuota,
-    /// The part of that quota which is neither held for a job ahead nor kept for an instance with data.
+    /// The part of that quota which is neither held for a job ahead nor kept for a service.
     HeldQuota,
     /// The `max_concurrent` of the job's parent.
     Concurrency,
@@ -77,7 +77,7 @@ impl fmt::Display for WaitReason<'_> {
                 write!(f, "it needs more than its whole quota ({figures})")
             }
             Self::Limit(LimitKind::HeldQuota, _) => f.write_str(
-                "the rest of its quota is held for a job ahead in the queue, or for an instance with data",
+                "the rest of its quota is held for a job ahead in the queue, or for a service that had it",
             ),
             Self::Limit(LimitKind::Concurrency, figures) => {
                 write!(f, "as many dispatches run as their job allows ({figures})")

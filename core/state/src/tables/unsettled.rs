@@ -1,4 +1,4 @@
-//! Services with data that may need more than they use: an instance is down, or a new version has yet to prove itself.
+//! Services that may need more than they use: an instance with data or of a gang is down, or a new version has yet to prove itself.
 
 use std::sync::Arc;
 
@@ -8,20 +8,20 @@ use crate::State;
 use crate::reschedule::will_be_rescheduled;
 use crate::storage::{may_be_unclaimed, unclaimed_disks};
 
-/// Whether an allocation of a service with data has ended or been stopped, and names no successor.
+/// Whether an allocation of a service with data or in a gang has ended or been stopped, and names no successor.
 pub(crate) fn may_be_down(alloc: &Alloc) -> bool {
     alloc.job.kind() == JobKind::Service
         && may_be_unclaimed(alloc)
-        && alloc.task_group().is_some_and(TaskGroup::may_have_home)
+        && (alloc.gang().is_some() || alloc.task_group().is_some_and(TaskGroup::may_have_home))
 }
 
-/// Whether a job is a service with data, in a version that `auto_revert` may have registered or may take back.
+/// Whether a job is a service in a later version whose deployment has not succeeded.
 pub(crate) fn is_unproven(job: &Job) -> bool {
     job.kind() == JobKind::Service
         && job.version > 0
         && !job.stable
         && !job.stop
-        && job.task_groups.iter().any(|group| group.may_have_home() && group.rolling_update().is_some())
+        && job.task_groups.iter().any(|group| group.rolling_update().is_some())
 }
 
 /// Whether an allocation has failed with no `reschedule` attempt left.
@@ -32,12 +32,12 @@ pub(super) fn has_failed_for_good(alloc: &Alloc) -> bool {
 }
 
 impl State {
-    /// Returns the services of which an instance with data may be down, or whose version is unproven. Some come twice.
+    /// Returns the services of which such an instance may be down, or whose version is unproven. Some come twice.
     pub fn unsettled_services(&self) -> impl Iterator<Item = &JobKey> {
         self.maybe_down.keys().chain(&self.unproven)
     }
 
-    /// Returns the last allocations of a service's instances with data that are down, and will start again.
+    /// Returns the last allocations of a service's instances with data or in gangs that are down, and will start again.
     #[must_use]
     pub fn down_instances(&self, job: &Job) -> Vec<&Arc<Alloc>> {
         if job.kind() != JobKind::Service || job.stop {
@@ -50,7 +50,9 @@ impl State {
 
         let with_data = self.allocs_of_job(&key).filter(|alloc| {
             let group = job.group(&alloc.group);
-            group.is_some_and(|group| group.may_have_home() && i64::from(alloc.index) < group.count)
+            group.is_some_and(|group| {
+                (group.may_have_home() || alloc.gang().is_some()) && i64::from(alloc.index) < group.count
+            })
         });
         let mut down = unclaimed_disks(job, with_data);
         let is_gang_over = down.iter().any(|alloc| alloc.gang().is_some() && has_failed_for_good(alloc));

@@ -86,14 +86,16 @@ pub(super) fn is_within_quota(state: &State, job: &Job, instances: usize) -> boo
         || used + kept_from(state, job) + all_cpu(job) * instances as u64 <= QUOTA_MHZ.unsigned_abs()
 }
 
-/// Returns the quota of other services' instances with data that have run and are down. System jobs pass that.
+/// Returns the quota of other services' instances that have run and are down: with data, in a gang or in a deployment. System jobs pass that.
 fn kept_from(state: &State, job: &Job) -> u64 {
     let others = state.jobs().filter(|other| {
         job.kind() != JobKind::System
             && other.id != job.id
             && other.kind() == JobKind::Service
             && !other.stop
-            && other.task_groups[0].may_have_home()
+            && (other.task_groups[0].may_have_home()
+                || other.task_groups[0].gang.is_some()
+                || state.latest_deployment(&other.key()).is_some_and(|latest| latest.status.is_active()))
     });
     let kept = others.flat_map(|other| {
         (0..other.task_groups[0].count).filter_map(|index| {
