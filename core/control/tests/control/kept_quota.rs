@@ -247,3 +247,21 @@ fn a_service_shrinks_into_a_quota_that_was_lowered() {
     play(&mut twins, &BOTH, 60);
     assert_eq!(last_deployment(&twins), (1, DeploymentStatus::Successful));
 }
+
+#[test]
+fn an_instance_returns_with_the_stable_version_while_the_new_one_lacks_quota() {
+    let leaves: [fn(&mut Twins); 2] = [|twins| twins.drain(node_id(1), true), |twins| crash(twins, "db")];
+    for leave in leaves {
+        let mut twins = within_quota(weighing(database((2, 100)), 2));
+        play(&mut twins, &BOTH, 20);
+        submit(&mut twins, weighing(database((2, 100)), 3));
+        idle(&mut twins);
+        leave(&mut twins);
+        play(&mut twins, &BOTH, 120);
+        assert_eq!(Vec::from_iter(twins.live().iter().map(|alloc| alloc.job.version)), [0, 0]);
+
+        allow(&mut twins.cluster, 6 * UNIT_MB);
+        play(&mut twins, &BOTH, 120);
+        assert_eq!(last_deployment(&twins), (1, DeploymentStatus::Successful));
+    }
+}

@@ -29,10 +29,7 @@ impl Writer<'_, '_> {
         place: &PendingPlacement,
     ) -> bool {
         let Some((previous, metric)) = self.awaits_later_steps(outcomes, place) else { return false };
-        let stable =
-            self.snapshot.job_version(&previous.job_key(), previous.job.version).filter(|job| job.stable);
-        let has_returned = stable.is_some_and(|job| {
-            let as_before = PendingPlacement { job: Arc::clone(job), ..place.clone() };
+        let has_returned = self.as_stable(place).is_some_and(|as_before| {
             self.in_room_of(place.stop_previous.then_some(previous), place.index, |writer| {
                 writer.place_at_home(outcome, &as_before)
             })

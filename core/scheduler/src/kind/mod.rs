@@ -2,6 +2,7 @@
 
 mod batch;
 mod coming_growth;
+mod fall_back;
 mod generic;
 mod give_way;
 mod hold;

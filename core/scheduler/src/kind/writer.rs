@@ -220,6 +220,7 @@ impl<'a> Writer<'_, 'a> {
         let mut surplus = outcome.surplus.clone();
         for place in placements {
             if !self.place_one(outcome, place, &mut surplus)
+                && !self.return_until_quota(outcome, place)
                 && let Some(previous) = place.previous.as_ref().filter(|_| place.reschedule)
             {
                 self.builder.reschedule_failed(previous);
