@@ -49,25 +49,29 @@ pub(crate) fn newcomers(state: &State, job: &Job) -> Vec<Newcomer> {
 
 /// The disks that are younger than the index `since` may have to leave, whichever version their instances run.
 fn on_node(state: &State, job: &Job, since: u64, node: &Node, mut disks: Vec<Arc<Alloc>>) -> Vec<Newcomer> {
-    let mut used = NodeUse::default();
-    for alloc in state.allocs_on_node(node.id).filter(|alloc| {
-        !alloc.is_terminal() && !is_replaced(job, alloc) && disks.iter().all(|disk| disk.id != alloc.id)
-    }) {
-        used.add(&Claim::of(alloc));
-    }
     let arrived_at = |alloc: &Alloc| {
         // One with a sticky volume could start nowhere else.
         let can_move = job.group(&alloc.group).is_some_and(|group| group.sticky_volumes().next().is_none());
         let first = first_on_node(state, alloc).filter(|first| can_move && first.create_index > since);
         first.map(|first| first.create_index)
     };
+    let suits = |alloc: &Alloc| {
+        let group = job.group(&alloc.group);
+        group.is_some_and(|group| GroupFilter::new(job, group).reason_alone(node, alloc.index).is_none())
+    };
+    let runs_on = |alloc: &Alloc| !alloc.is_terminal() && !is_replaced(job, alloc);
+    disks.retain(|alloc| suits(alloc) && (!runs_on(alloc) || arrived_at(alloc).is_some()));
     disks.sort_by_cached_key(|alloc| (arrived_at(alloc), alloc.index));
 
+    let mut used = NodeUse::default();
+    for alloc in state.allocs_on_node(node.id) {
+        if runs_on(alloc) && disks.iter().all(|disk| disk.id != alloc.id) {
+            used.add(&Claim::of(alloc));
+        }
+    }
     let (mut staying, mut leaving) = (Vec::new(), Vec::new());
     for alloc in disks {
-        let suits =
-            |group: &&TaskGroup| GroupFilter::new(job, group).reason_alone(node, alloc.index).is_none();
-        let Some(group) = job.group(&alloc.group).filter(suits) else { continue };
+        let Some(group) = job.group(&alloc.group) else { continue };
         if take_room(node, &mut used, group, alloc.index) {
             staying.push(alloc);
         } else if !staying.is_empty() && arrived_at(&alloc).is_some() {
