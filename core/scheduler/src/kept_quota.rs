@@ -3,7 +3,7 @@
 //!
 //! It follows from the state alone, since the entry that frees it also wakes the jobs that wait. It expires like a hold.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use model::{Alloc, Job, Name, QuotaUse, TaskGroup, Timestamp};
 use state::State;
@@ -13,7 +13,7 @@ use crate::growth::{holders, is_larger};
 use crate::quota::KeptQuota;
 use crate::reconcile::current_revert_target;
 
-/// Returns what is kept of the quotas for which `is_meant` holds, in the order of the jobs.
+/// Returns what is kept of the quotas for which `is_meant` holds, in its [order](KeptQuota::order).
 pub fn kept_quota(state: &State, is_meant: impl Fn(&str) -> bool) -> Vec<KeptQuota> {
     if !state.quotas().any(|quota| is_meant(&quota.spec.name)) {
         return Vec::new();
@@ -47,7 +47,13 @@ fn kept_for(state: &State, job: &Job, quota: &str) -> Vec<KeptQuota> {
     let is_over = state
         .latest_deployment(&job.key())
         .is_none_or(|latest| latest.job_version == job.version && !latest.status.is_active());
-    let stable = state.last_stable(&job.key(), job.version).filter(|_| !job.stable);
+    let key = job.key();
+    let has_stopped_since = |stable: &Job| {
+        (stable.version..job.version)
+            .any(|version| state.job_version(&key, version).is_some_and(|job| job.stop))
+    };
+    let stable =
+        state.last_stable(&key, job.version).filter(|stable| !job.stable && !has_stopped_since(stable));
     if let Some(stable) = stable.filter(|_| !is_over && is_recent(Timestamp(job.submit_time.unwrap_or(0)))) {
         let used = use_of(state, job);
         let lacking = |version: &Job| without(total_of(version), &used);
@@ -60,6 +66,7 @@ fn kept_for(state: &State, job: &Job, quota: &str) -> Vec<KeptQuota> {
         all.iter().for_each(|restart| amounts.remove(&restart.amounts));
         all.push(kept(None, amounts, false));
     }
+    all.sort_by(|one, other| one.order().cmp(&other.order()));
     all
 }
 
@@ -76,16 +83,20 @@ fn lacking_beside_data(state: &State, stable: &Job) -> QuotaUse {
 fn total_of(version: &Job) -> QuotaUse {
     let mut sum = QuotaUse::default();
     for group in version.task_groups.iter() {
-        let ask = QuotaUse::of(group);
-        (0..group.count).for_each(|_| sum.add(&ask));
+        sum.add(&QuotaUse::of(group).times(u64::try_from(group.count).unwrap_or(0)));
     }
     sum
 }
 
 fn use_of(state: &State, job: &Job) -> QuotaUse {
     let (key, mut sum) = (job.key(), QuotaUse::default());
-    let counted = state.allocs_of_job(&key).filter(|alloc| counts_for_quota(alloc));
-    counted.filter_map(|alloc| alloc.task_group()).for_each(|group| sum.add(&QuotaUse::of(group)));
+    let mut alike = BTreeMap::<_, (&Alloc, u64)>::new();
+    for alloc in state.allocs_of_job(&key).filter(|alloc| counts_for_quota(alloc)) {
+        alike.entry((alloc.job.create_index, alloc.job.version, &alloc.group)).or_insert((alloc, 0)).1 += 1;
+    }
+    for (alloc, count) in alike.into_values() {
+        sum.add(&alloc.task_group().map_or_default(|group| QuotaUse::of(group).times(count)));
+    }
     sum
 }
 

@@ -29,8 +29,7 @@ pub(crate) struct QuotaLedger<'a> {
 pub struct KeptQuota {
     /// The name of the quota.
     pub quota: Name,
-    /// The service.
-    pub job: JobKey,
+    pub(crate) job: JobKey,
     /// The group and index of the instance that will start again. None for a rollout or a revert, whose part any of the job's groups may use.
     pub(crate) instance: Option<(Name, u32)>,
     pub(crate) amounts: QuotaUse,
@@ -39,9 +38,61 @@ pub struct KeptQuota {
 }
 
 impl KeptQuota {
-    fn is_for(&self, group: &TaskGroup, heir_of: Option<u32>) -> bool {
-        self.instance.as_ref().is_some_and(|(name, index)| Some(*index) == heir_of && **name == *group.name)
+    /// Returns a key that tells it from all other parts.
+    #[must_use]
+    pub const fn order(&self) -> (&JobKey, Option<&(Name, u32)>) {
+        (&self.job, self.instance.as_ref())
     }
+}
+
+/// What is kept for a job's own instances.
+#[derive(Debug, Clone, Default)]
+struct OwnParts {
+    by_instance: BTreeMap<(Name, u32), KeptQuota>,
+    /// The sums of the parts whose instances keep their size, and of those that will grow.
+    steady: QuotaUse,
+    growing: QuotaUse,
+}
+
+impl OwnParts {
+    fn insert(&mut self, instance: (Name, u32), kept: KeptQuota) {
+        self.sum_of(&kept).add(&kept.amounts);
+        self.by_instance.insert(instance, kept);
+    }
+
+    fn remove(&mut self, instance: &(Name, u32)) -> Option<QuotaUse> {
+        let kept = self.by_instance.remove(instance)?;
+        self.sum_of(&kept).remove(&kept.amounts);
+        Some(kept.amounts)
+    }
+
+    const fn sum_of(&mut self, kept: &KeptQuota) -> &mut QuotaUse {
+        if kept.will_grow { &mut self.growing } else { &mut self.steady }
+    }
+
+    /// Returns the sum of those that bind an allocation whose `own` part that is.
+    fn binding(&self, own: Option<&KeptQuota>) -> QuotaUse {
+        let mut sum = self.steady.clone();
+        if own.is_none_or(|own| !own.will_grow) {
+            sum.add(&self.growing);
+            own.into_iter().for_each(|own| sum.remove(&own.amounts));
+        }
+        sum
+    }
+}
+
+fn instance(group: &TaskGroup, heir_of: Option<u32>) -> Option<(Name, u32)> {
+    heir_of.map(|index| (Name::from(group.name.as_str()), index))
+}
+
+/// Returns the part of `ask` that would take the use beyond a `level`, and the use with the rest of it.
+fn beyond(level: &QuotaUse, used: &QuotaUse, ask: &QuotaUse) -> (QuotaUse, QuotaUse) {
+    let (mut room, mut excess, mut taken) = (level.clone(), ask.clone(), used.clone());
+    room.remove(used);
+    excess.remove(&room);
+    taken.add(ask);
+    taken.remove(&excess);
+    (excess, taken)
 }
 
 type Change = fn(&mut QuotaUse, &QuotaUse);
@@ -51,6 +102,8 @@ type Change = fn(&mut QuotaUse, &QuotaUse);
 struct QuotaWithUse<'a> {
     quota: &'a Arc<Quota>,
     used: QuotaUse,
+    /// The use without the plan. A plan that adds nothing to that passes even a quota that was lowered below it.
+    before: QuotaUse,
     /// What the job's allocations count that the plan stops, by group and index. Only a successor gets that before they have ended,
     /// since only it waits for them.
     bequests: BTreeMap<(Name, u32), QuotaUse>,
@@ -59,7 +112,7 @@ struct QuotaWithUse<'a> {
     /// The sum of what is kept for the instances of other jobs, if anything is.
     kept: Option<QuotaUse>,
     /// What is kept for the job's own instances that the plan has yet to place.
-    kept_own: Vec<KeptQuota>,
+    kept_own: OwnParts,
     /// The use up to which the job only takes back what it had. Nothing that is kept stands in the way of that, or two instances
     /// could keep each other out of a quota that was lowered.
     entitled: QuotaUse,
@@ -69,7 +122,7 @@ impl QuotaWithUse<'_> {
     /// Returns the use without what an allocation inherits.
     fn used_beside(&self, group: &TaskGroup, heir_of: Option<u32>) -> QuotaUse {
         let mut used = self.used.clone();
-        let bequest = heir_of.and_then(|index| self.bequests.get(&(Name::from(group.name.as_str()), index)));
+        let bequest = instance(group, heir_of).and_then(|instance| self.bequests.get(&instance));
         bequest.into_iter().for_each(|bequest| used.remove(bequest));
         used
     }
@@ -91,24 +144,13 @@ impl QuotaWithUse<'_> {
         if !self.keeps_some() {
             return None;
         }
-        let (mut entitled, mut taken) = (self.entitled.clone(), self.kept.clone().unwrap_or_default());
-        let own = self.kept_own.iter().find(|kept| kept.is_for(group, heir_of));
-        let grows = own.is_some_and(|own| own.will_grow);
+        let own = instance(group, heir_of).and_then(|instance| self.kept_own.by_instance.get(&instance));
+        let mut entitled = self.entitled.clone();
         own.into_iter().for_each(|own| entitled.add(&own.amounts));
-        for kept in self.kept_own.iter().filter(|kept| !kept.is_for(group, heir_of)) {
-            if !(grows && kept.will_grow) {
-                taken.add(&kept.amounts);
-            }
-        }
 
-        // Only the part of the request beyond the entitlement is judged.
-        let mut growth = ask.clone();
-        let used = self.used_beside(group, heir_of);
-        entitled.remove(&used);
-        growth.remove(&entitled);
-        taken.add(&used);
-        taken.add(ask);
-        taken.remove(&growth);
+        let (growth, mut taken) = beyond(&entitled, &self.used_beside(group, heir_of), ask);
+        taken.add(&self.kept_own.binding(own));
+        self.kept.iter().for_each(|kept| taken.add(kept));
         self.exceeded_if_held(&taken, &growth, "kept for a service")
     }
 
@@ -119,8 +161,8 @@ impl QuotaWithUse<'_> {
         (!limits.is_empty()).then_some(Overrun { kind: LimitKind::HeldQuota, limits })
     }
 
-    const fn keeps_some(&self) -> bool {
-        self.kept.is_some() || !self.kept_own.is_empty()
+    fn keeps_some(&self) -> bool {
+        self.kept.is_some() || !self.kept_own.by_instance.is_empty()
     }
 }
 
@@ -140,11 +182,12 @@ impl<'a> QuotaLedger<'a> {
             QuotaWithUse {
                 quota,
                 entitled: used.clone(),
+                before: used.clone(),
                 used,
                 bequests: BTreeMap::new(),
                 reserved: None,
                 kept: None,
-                kept_own: Vec::new(),
+                kept_own: OwnParts::default(),
             }
         });
         Self { state, job: job.clone(), held, dispatches: DispatchLimit::awaited_by(state, job) }
@@ -171,8 +214,9 @@ impl<'a> QuotaLedger<'a> {
             held.kept.get_or_insert_default().add(&kept.amounts);
         }
         for kept in own {
-            if kept.instance.is_some() {
-                held.kept_own.push(kept);
+            // The groups of a job's gang start together.
+            if let Some(instance) = kept.instance.clone().filter(|_| job.gang.is_none()) {
+                held.kept_own.insert(instance, kept);
             } else {
                 held.entitled.add(&kept.amounts);
             }
@@ -182,7 +226,9 @@ impl<'a> QuotaLedger<'a> {
     /// Lets any instance of the job use what is kept for its own. A finished plan has heeded those, in an order that it does not tell.
     pub(crate) fn pool_own(&mut self) {
         if let Some(held) = &mut self.held {
-            held.kept_own.drain(..).for_each(|kept| held.entitled.add(&kept.amounts));
+            let OwnParts { steady, growing, .. } = std::mem::take(&mut held.kept_own);
+            held.entitled.add(&steady);
+            held.entitled.add(&growing);
         }
     }
 
@@ -224,12 +270,7 @@ impl<'a> QuotaLedger<'a> {
         }
         let held = self.held.as_ref()?;
         let (used, ask) = (held.used_beside(group, heir_of), QuotaUse::of(group));
-        // A successor that adds nothing passes even a quota that was lowered below the use.
-        let (mut total, mut inherited, mut added) = (used.clone(), held.used.clone(), ask.clone());
-        inherited.remove(&used);
-        added.remove(&inherited);
-        total.add(&ask);
-        total.remove(&added);
+        let (added, total) = beyond(&held.before, &used, &ask);
         let limits = held.quota.exceeded(&total, &added);
         if !limits.is_empty() {
             return held.exceeded_alone(&ask).or(Some(Overrun { kind: LimitKind::Quota, limits }));
@@ -262,16 +303,13 @@ impl<'a> QuotaLedger<'a> {
 
     /// Takes what a new allocation of a group counts.
     pub(crate) fn take(&mut self, group: &TaskGroup, heir_of: Option<u32>) {
-        if let Some(held) = &mut self.held {
-            let mut ask = QuotaUse::of(group);
-            let bequest =
-                heir_of.and_then(|index| held.bequests.remove(&(Name::from(group.name.as_str()), index)));
-            bequest.iter().for_each(|bequest| ask.remove(bequest));
-            held.used.add(&ask);
-            for kept in held.kept_own.extract_if(.., |kept| kept.is_for(group, heir_of)) {
-                held.entitled.add(&kept.amounts);
-            }
+        let Some(held) = &mut self.held else { return };
+        let mut ask = QuotaUse::of(group);
+        if let Some(instance) = instance(group, heir_of) {
+            held.bequests.remove(&instance).iter().for_each(|bequest| ask.remove(bequest));
+            held.kept_own.remove(&instance).iter().for_each(|kept| held.entitled.add(kept));
         }
+        held.used.add(&ask);
     }
 
     /// Leaves what an allocation counts that the plan stops to its successor.
@@ -322,6 +360,7 @@ impl<'a> QuotaLedger<'a> {
         for _ in 0..new {
             held.used.add(&ask);
             held.entitled.add(&ask);
+            held.before.add(&ask);
         }
     }
 

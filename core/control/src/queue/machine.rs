@@ -109,13 +109,9 @@ impl Queue {
         self.quota_holds = quota_holds;
         let kept_quota = kept_quota(state, |_| true);
         if kept_quota != self.kept_quota {
-            // Both are in the order of the jobs.
             let lasts = |earlier: &KeptQuota| {
-                let from = kept_quota.partition_point(|kept| kept.job < earlier.job);
-                kept_quota[from..]
-                    .iter()
-                    .take_while(|kept| kept.job == earlier.job)
-                    .any(|kept| kept == earlier)
+                let found = kept_quota.binary_search_by(|kept| kept.order().cmp(&earlier.order()));
+                found.is_ok_and(|at| kept_quota[at] == *earlier)
             };
             let released = self.kept_quota.iter().filter(|earlier| !lasts(earlier));
             opened.limits.extend(released.map(|kept| Name::clone(&kept.quota)));

@@ -241,11 +241,14 @@ fn a_rollout_keeps_what_one_step_frees_for_the_next() {
 
 #[test]
 fn a_service_shrinks_into_a_quota_that_was_lowered() {
-    let mut twins = within_quota(weighing(sized("app", (2, 100)), 2));
-    allow(&mut twins.cluster, 2 * UNIT_MB);
-    submit(&mut twins, sized("app", (2, 100)));
-    play(&mut twins, &BOTH, 60);
-    assert_eq!(last_deployment(&twins), (1, DeploymentStatus::Successful));
+    let kinds: [fn(Job) -> Job; 3] = [|job| job, as_gang, |job| Job { all_at_once: true, ..job }];
+    for kind in kinds {
+        let mut twins = within_quota(kind(weighing(sized("app", (2, 100)), 2)));
+        allow(&mut twins.cluster, 2 * UNIT_MB);
+        submit(&mut twins, kind(sized("app", (2, 100))));
+        play(&mut twins, &BOTH, 60);
+        assert_eq!(last_deployment(&twins), (1, DeploymentStatus::Successful));
+    }
 }
 
 #[test]
@@ -264,4 +267,47 @@ fn an_instance_returns_with_the_stable_version_while_the_new_one_lacks_quota() {
         play(&mut twins, &BOTH, 120);
         assert_eq!(last_deployment(&twins), (1, DeploymentStatus::Successful));
     }
+}
+
+#[test]
+fn a_gang_without_data_gives_it_up_when_its_deployment_has_failed() {
+    let mut twins = within_quota(as_gang(sized("app", (1, 100))));
+    add_backlog(&mut twins);
+    let old = twins.live().into_iter().find(|alloc| alloc.job.id == "app").expect("it runs");
+    twins.edit();
+    twins.end(&old, false);
+    let new = twins.live().into_iter().find(|alloc| alloc.job.id == "app").expect("it is replaced");
+    twins.end(&new, true);
+    fail(&mut twins).expect("it is active");
+    idle(&mut twins);
+    assert_eq!(rivals(&twins), 4);
+}
+
+#[test]
+fn a_service_that_was_stopped_has_given_it_up() {
+    let mut twins = within_quota(sized("app", (4, 100)));
+    play(&mut twins, &BOTH, 20);
+    twins.stop();
+    play(&mut twins, &BOTH, 20);
+    submit(&mut twins, pinned(sized("app", (4, 100)), 9));
+    add_backlog(&mut twins);
+    assert_eq!(rivals(&twins), 4);
+}
+
+#[test]
+fn a_group_grows_into_what_another_frees_at_a_full_quota() {
+    let version = |db, web| {
+        let mut job = weighing(application((1, 100), (3, 100), 0), db);
+        job.task_groups.reverse();
+        job = weighing(job, web);
+        update(&mut job).max_parallel = 3;
+        job
+    };
+    let (mut twins, _) = start(version(1, 2));
+    play(&mut twins, &BOTH, 20);
+    allow(&mut twins.cluster, 7 * UNIT_MB);
+    hold(&mut twins.cluster, "team");
+    submit(&mut twins, version(4, 1));
+    play(&mut twins, &BOTH, 120);
+    assert_eq!(last_deployment(&twins), (1, DeploymentStatus::Successful));
 }

@@ -69,6 +69,25 @@ impl QuotaUse {
         }
     }
 
+    /// Returns the usage of so many that each have this one.
+    #[must_use]
+    pub fn times(&self, count: u64) -> Self {
+        // Far beyond any quota, and low enough to be added up.
+        let times = |amount: u64| amount.saturating_mul(count).min(1 << 56);
+        Self {
+            cpu_mhz: times(self.cpu_mhz),
+            cores: times(self.cores),
+            memory_mb: times(self.memory_mb),
+            memory_max_mb: times(self.memory_max_mb),
+            devices: self
+                .devices
+                .iter()
+                .filter(|_| count > 0)
+                .map(|(name, share)| (Name::clone(name), share.times(count)))
+                .collect(),
+        }
+    }
+
     /// Takes away what others gave back.
     pub fn remove(&mut self, other: &Self) {
         self.cpu_mhz = self.cpu_mhz.saturating_sub(other.cpu_mhz);

@@ -1,8 +1,9 @@
 //! Services that may need more than they use: an instance with data or of a gang is down, or a new version has yet to prove itself.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use model::{Alloc, ClientStatus, DesiredStatus, Job, JobKey, JobKind, TaskGroup};
+use model::{Alloc, ClientStatus, DeploymentStatus, DesiredStatus, Job, JobKey, JobKind, Name, TaskGroup};
 
 use crate::State;
 use crate::reschedule::will_be_rescheduled;
@@ -55,8 +56,24 @@ impl State {
             })
         });
         let mut down = unclaimed_disks(job, with_data);
-        let is_gang_over = down.iter().any(|alloc| alloc.gang().is_some() && has_failed_for_good(alloc));
-        down.retain(|alloc| if alloc.gang().is_some() { !is_gang_over } else { !has_failed_for_good(alloc) });
+        // One with data keeps its share for the version that will repair it.
+        let is_held_back = |alloc: &Alloc| {
+            let has_failed = self
+                .deployment(alloc.deployment)
+                .is_some_and(|own| own.status == DeploymentStatus::Failed && own.job_version == job.version);
+            has_failed
+                && alloc.client == ClientStatus::Failed
+                && alloc.verdict() != Some(true)
+                && !alloc.task_group().is_some_and(TaskGroup::may_have_home)
+        };
+        let is_over = |alloc: &Alloc| has_failed_for_good(alloc) || is_held_back(alloc);
+        let gang_of =
+            |alloc: &Alloc| alloc.gang().map(|_| job.gang.is_none().then(|| Name::clone(&alloc.group)));
+        let ended_gangs: BTreeSet<_> =
+            down.iter().filter(|alloc| is_over(alloc)).filter_map(|alloc| gang_of(alloc)).collect();
+        down.retain(|alloc| {
+            gang_of(alloc).map_or_else(|| !is_over(alloc), |gang| !ended_gangs.contains(&gang))
+        });
         down
     }
 
