@@ -104,11 +104,16 @@ fn takes_last_room(plan: &Plan) -> bool {
     first.is_some_and(|placement| placement.runners_up.len() < scheduler::RUNNERS_UP)
 }
 
-/// Leaves out of an outcome the holds that need [`FURTHER_HOLDS`].
+/// Leaves out of an outcome the new holds that need [`FURTHER_HOLDS`]. One that the job has goes on, since all servers knew of it when it
+/// began: a restart of one of them must not give away what it has gathered.
 fn remove_further_holds(state: &State, now: Timestamp, outcome: &mut Outcome) {
-    outcome.eval.quota_hold = None;
-    outcome.created.iter_mut().for_each(|eval| eval.quota_hold = None);
-    if !state.config.queue().holds {
+    let job = &outcome.eval.job;
+    let has_data_hold = state.data_hold(job).is_some();
+    if !state.open_evals_of_job(job).any(|eval| eval.quota_hold.is_some()) {
+        outcome.eval.quota_hold = None;
+        outcome.created.iter_mut().for_each(|eval| eval.quota_hold = None);
+    }
+    if !state.config.queue().holds && !has_data_hold {
         // Without its hold a poll adds nothing to one that is pending.
         let is_polled = state
             .open_evals_of_job(&outcome.eval.job)

@@ -64,6 +64,18 @@ fn no_quota_is_held_while_a_server_would_not_know_of_it() {
 }
 
 #[test]
+fn a_hold_goes_on_while_a_server_does_not_answer() {
+    let mut farm = farm();
+    ["a", "b", "c", "d"].into_iter().for_each(|id| farm.submit(sized(id, 1)));
+    farm.submit(sized("large", 3));
+    farm.submit(sized("small", 1));
+    farm.cluster.send(control::Event::AllKnow { level: 0 });
+
+    ["a", "b"].into_iter().for_each(|id| farm.finish(id));
+    farm.expect("c d", "large small");
+}
+
+#[test]
 fn the_next_in_line_takes_over_the_hold() {
     let mut farm = farm();
     ["a", "b", "c"].into_iter().for_each(|id| farm.submit(sized(id, 1)));
