@@ -3,7 +3,7 @@
 //!
 //! It follows from the state alone, since the entry that frees it also wakes the jobs that wait. It expires like a hold.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use model::{Alloc, Job, Name, QuotaUse, TaskGroup, Timestamp};
 use state::State;
@@ -55,10 +55,12 @@ fn kept_for(state: &State, job: &Job, quota: &str) -> Vec<KeptQuota> {
     let stable =
         state.last_stable(&key, job.version).filter(|stable| !job.stable && !has_stopped_since(stable));
     if let Some(stable) = stable.filter(|_| !is_over && is_recent(Timestamp(job.submit_time.unwrap_or(0)))) {
-        let used = use_of(state, job);
+        let used = state.service_quota_use(&key);
         let lacking = |version: &Job| without(total_of(version), &used);
         let mut amounts = least(lacking(job), &lacking(stable));
-        if current_revert_target(state, job).is_some() {
+        let has_shrunk =
+            amounts != lacking(stable) && stable.task_groups.iter().any(TaskGroup::may_have_home);
+        if has_shrunk && current_revert_target(state, job).is_some() {
             // The rest of the job would give back what it has beyond the stable version.
             let for_revert = least(lacking_beside_data(state, stable), &lacking(stable));
             amounts.add(&without(for_revert, &amounts));
@@ -84,18 +86,6 @@ fn total_of(version: &Job) -> QuotaUse {
     let mut sum = QuotaUse::default();
     for group in version.task_groups.iter() {
         sum.add(&QuotaUse::of(group).times(u64::try_from(group.count).unwrap_or(0)));
-    }
-    sum
-}
-
-fn use_of(state: &State, job: &Job) -> QuotaUse {
-    let (key, mut sum) = (job.key(), QuotaUse::default());
-    let mut alike = BTreeMap::<_, (&Alloc, u64)>::new();
-    for alloc in state.allocs_of_job(&key).filter(|alloc| counts_for_quota(alloc)) {
-        alike.entry((alloc.job.create_index, alloc.job.version, &alloc.group)).or_insert((alloc, 0)).1 += 1;
-    }
-    for (alloc, count) in alike.into_values() {
-        sum.add(&alloc.task_group().map_or_default(|group| QuotaUse::of(group).times(count)));
     }
     sum
 }

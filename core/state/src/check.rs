@@ -274,6 +274,8 @@ impl State {
             let same = self.quota_use(name) == self.counted_quota_use(name);
             found.require(same, name, "use of the quota differs from a recount");
         }
+        let same = self.service_quota_uses == self.counted_service_quota_uses();
+        found.require(same, "service_quota_uses", "differs from the allocations");
         for namespace in self.namespaces().filter(|one| !one.quota.is_empty()) {
             found.require(
                 self.quota(&namespace.quota).is_some(),

@@ -55,6 +55,8 @@ pub struct State {
     pub(crate) quotas: OrdMap<Name, Arc<Quota>>,
     /// The allocations' usage of each quota.
     pub(crate) quota_uses: OrdMap<Name, QuotaUse>,
+    /// The part of each service in those, if it has any.
+    pub(crate) service_quota_uses: OrdMap<JobKey, QuotaUse>,
     /// Empty unless fair shares are on.
     pub(crate) namespace_uses: OrdMap<Name, NamespaceUse>,
     pub(crate) nodes: OrdMap<NodeId, Arc<Node>>,
@@ -180,6 +182,7 @@ impl State {
             node_pools: built_in_pools(),
             quotas: OrdMap::new(),
             quota_uses: OrdMap::new(),
+            service_quota_uses: OrdMap::new(),
             namespace_uses: OrdMap::new(),
             nodes: OrdMap::new(),
             jobs: OrdMap::new(),

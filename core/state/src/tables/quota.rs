@@ -3,9 +3,11 @@
 //! What is used is counted along, so that the scheduler need not walk over allocations; what variables and volumes take
 //! is added up when somebody asks, since they are few.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use model::{Alloc, ClientStatus, Name, Quota, QuotaUse};
+use imbl::OrdMap;
+use model::{Alloc, ClientStatus, JobKey, JobKind, Name, Quota, QuotaUse};
 
 use crate::{State, Table};
 
@@ -69,6 +71,7 @@ impl State {
     pub(crate) fn remove_quota(&mut self, name: &str) {
         self.quotas.remove(name);
         self.quota_uses.remove(name);
+        self.service_quota_uses = self.counted_service_quota_uses();
         self.indexes.set(Table::Quotas, self.index);
     }
 
@@ -91,6 +94,33 @@ impl State {
         old.into_iter().for_each(|alloc| used.remove(&taken(alloc)));
         new.into_iter().for_each(|alloc| used.add(&taken(alloc)));
         self.quota_uses.insert(name, used);
+
+        if one.job.kind() == JobKind::Service {
+            let key = self.key_of(&one.job);
+            let mut used = self.service_quota_uses.remove(&key).unwrap_or_default();
+            old.into_iter().for_each(|alloc| used.remove(&taken(alloc)));
+            new.into_iter().for_each(|alloc| used.add(&taken(alloc)));
+            if used != QuotaUse::default() {
+                self.service_quota_uses.insert(key, used);
+            }
+        }
+    }
+
+    /// Returns what the allocations of a service take of its quota.
+    #[must_use]
+    pub fn service_quota_use(&self, key: &JobKey) -> QuotaUse {
+        self.service_quota_uses.get(key).cloned().unwrap_or_default()
+    }
+
+    /// Computes that for all services with a quota by counting allocations one by one.
+    pub(crate) fn counted_service_quota_uses(&self) -> OrdMap<JobKey, QuotaUse> {
+        let mut uses = BTreeMap::<JobKey, QuotaUse>::new();
+        for alloc in self.allocs().filter(|alloc| counts_for_quota(alloc)) {
+            if alloc.job.kind() == JobKind::Service && self.quota_of(&alloc.job.namespace).is_some() {
+                uses.entry(self.key_of(&alloc.job)).or_default().add(&taken(alloc));
+            }
+        }
+        uses.into_iter().filter(|(_, used)| *used != QuotaUse::default()).collect()
     }
 
     /// Counts anew what is used of a quota, when its namespaces are others.
@@ -98,6 +128,7 @@ impl State {
         if self.quota(name).is_some() {
             let used = self.counted_quota_use(name);
             self.quota_uses.insert(Name::from(name), used);
+            self.service_quota_uses = self.counted_service_quota_uses();
         }
     }
 
