@@ -3,7 +3,8 @@
 use control::queue::queues;
 use control::request::{Operation, admit};
 use model::{
-    ClientStatus, Job, LimitKind, Nanos, NetworkAsk, Parameterized, PortAsk, TaskGroup, Update, WaitReason,
+    ClientStatus, Job, LimitKind, Namespace, Nanos, NetworkAsk, Parameterized, PortAsk, TaskGroup, Update,
+    WaitReason,
 };
 use state::Command;
 use state::apply::JobRegistration;
@@ -323,4 +324,20 @@ fn groups_swap_their_ports_and_sizes_within_a_full_quota() {
     farm.submit(version([(3, 80), (1, 81)]));
     farm.submit(version([(1, 81), (3, 80)]));
     assert_eq!(Vec::from_iter(farm.live("web").iter().map(|alloc| alloc.job.version)), [1, 1]);
+}
+
+#[test]
+fn a_deleted_namespace_leaves_nothing_in_its_quota() {
+    let mut farm = farm();
+    let namespace = Namespace { name: "gone".to_owned(), quota: "team".to_owned(), ..Namespace::default() };
+    farm.cluster.commit(Command::UpsertNamespace(Box::new(namespace)));
+    let job = Job { namespace: "gone".to_owned(), ..as_service(sized("web", 4)) };
+    farm.submit(job.clone());
+    farm.submit(sized("next", 1));
+
+    register(&mut farm.cluster, Job { stop: true, ..job }, 9_000);
+    farm.cluster.commit(Command::DeleteNamespace("gone".into()));
+    assert!(farm.cluster.state.namespace("gone").is_none());
+    farm.obey();
+    farm.expect("next", "");
 }

@@ -51,9 +51,9 @@ impl Txn<'_> {
         if &**name == DEFAULT_NAMESPACE {
             return Err(ApplyError::BuiltIn(Arc::clone(name)));
         }
-        if self.state.namespace(name).is_none() {
+        let Some(quota) = self.state.namespace(name).map(|namespace| namespace.quota.clone()) else {
             return Err(ApplyError::NamespaceNotFound(Arc::clone(name)));
-        }
+        };
         if self.state.jobs().any(|job| job.namespace.as_str() == &**name && job.status != "dead") {
             return Err(ApplyError::NamespaceInUse(Arc::clone(name)));
         }
@@ -67,6 +67,7 @@ impl Txn<'_> {
             return Err(ApplyError::NamespaceHasCsiVolumes(Arc::clone(name)));
         }
         self.state.remove_namespace(name);
+        self.state.recount_quota(&quota);
         self.state.forget_namespace_use(name);
         self.forget_intentions_of(name);
         self.changes.push(Change::Namespace(Arc::clone(name)));
