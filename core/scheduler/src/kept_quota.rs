@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use model::{Alloc, Job, Name, QuotaUse, TaskGroup, Timestamp};
+use model::{Alloc, Job, Name, Quota, QuotaUse, TaskGroup, Timestamp};
 use state::State;
 use state::tables::counts_for_quota;
 
@@ -22,32 +22,41 @@ pub fn kept_quota(state: &State, is_meant: impl Fn(&str) -> bool) -> Vec<KeptQuo
     let jobs: BTreeSet<_> = state.unsettled_services().collect();
     let of_jobs = jobs.into_iter().filter_map(|key| {
         let quota = state.quota_of(&key.namespace).filter(|quota| is_meant(&quota.spec.name))?;
-        Some(kept_for(state, state.job(key).filter(|job| !job.stop)?, &quota.spec.name))
+        Some(kept_for(state, state.job(key).filter(|job| !job.stop)?, quota))
     });
     of_jobs.flatten().filter(|kept| kept.amounts != QuotaUse::default()).collect()
 }
 
-fn kept_for(state: &State, job: &Job, quota: &str) -> Vec<KeptQuota> {
+fn kept_for(state: &State, job: &Job, quota: &Quota) -> Vec<KeptQuota> {
     let is_recent = |time: Timestamp| state.now.since(time) < state.config.queue().hold_limit;
     let kept = |instance, amounts, will_grow| KeptQuota {
-        quota: Name::from(quota),
+        quota: Name::from(quota.spec.name.as_str()),
         job: job.key(),
         instance,
         amounts,
         will_grow,
     };
-    let down = state.down_instances(job).into_iter().filter(|last| is_recent(last.modify_time));
-    let mut all: Vec<_> = down
-        .map(|last| {
-            let amounts = last.task_group().map_or_default(|group| beyond_use(last, group));
-            kept(Some((Name::clone(&last.group), last.index)), amounts, is_larger(job, last))
-        })
-        .collect();
+    let key = job.key();
+    let used = state.service_quota_use(&key);
+    let mut down = state.down_instances(job);
+    down.retain(|last| is_recent(last.modify_time) && has_volumes_left(state, job, last));
+
+    // What the quota could not take even if the job had it to itself is of no use. A gang needs all its members.
+    let (mut taken, mut all, mut crowded_gangs) = (used.clone(), Vec::new(), BTreeSet::new());
+    for last in down {
+        let amounts = last.task_group().map_or_default(|group| beyond_use(last, group));
+        if quota.exceeded(&taken, &amounts).is_empty() {
+            taken.add(&amounts);
+            all.push(kept(Some((Name::clone(&last.group), last.index)), amounts, is_larger(job, last)));
+        } else if let Some(gang) = job.gang_of(&last.group) {
+            crowded_gangs.extend(gang.groups.iter().map(|group| group.name.as_str()));
+        }
+    }
+    all.retain(|kept| kept.instance.as_ref().is_none_or(|(group, _)| !crowded_gangs.contains(&**group)));
 
     let is_over = state
         .latest_deployment(&job.key())
         .is_none_or(|latest| latest.job_version == job.version && !latest.status.is_active());
-    let key = job.key();
     let has_stopped_since = |stable: &Job| {
         (stable.version..job.version)
             .any(|version| state.job_version(&key, version).is_some_and(|job| job.stop))
@@ -55,7 +64,6 @@ fn kept_for(state: &State, job: &Job, quota: &str) -> Vec<KeptQuota> {
     let stable =
         state.last_stable(&key, job.version).filter(|stable| !job.stable && !has_stopped_since(stable));
     if let Some(stable) = stable.filter(|_| !is_over && is_recent(Timestamp(job.submit_time.unwrap_or(0)))) {
-        let used = state.service_quota_use(&key);
         let lacking = |version: &Job| without(total_of(version), &used);
         let mut amounts = least(lacking(job), &lacking(stable));
         let has_shrunk =
@@ -66,10 +74,20 @@ fn kept_for(state: &State, job: &Job, quota: &str) -> Vec<KeptQuota> {
             amounts.add(&without(for_revert, &amounts));
         }
         all.iter().for_each(|restart| amounts.remove(&restart.amounts));
-        all.push(kept(None, amounts, false));
+        if quota.exceeded(&taken, &amounts).is_empty() {
+            all.push(kept(None, amounts, false));
+        }
     }
     all.sort_by(|one, other| one.order().cmp(&other.order()));
     all
+}
+
+/// Whether some node still has each of the sticky volumes that an instance needs.
+fn has_volumes_left(state: &State, job: &Job, last: &Alloc) -> bool {
+    job.group(&last.group).into_iter().flat_map(TaskGroup::sticky_volumes).all(|request| {
+        let name = request.source_of(last.index);
+        state.volumes().any(|volume| volume.name == name && volume.namespace == job.namespace)
+    })
 }
 
 /// Returns what the instances with data lack for the version `stable`.

@@ -311,3 +311,16 @@ fn a_group_grows_into_what_another_frees_at_a_full_quota() {
     play(&mut twins, &BOTH, 120);
     assert_eq!(last_deployment(&twins), (1, DeploymentStatus::Successful));
 }
+
+#[test]
+fn nothing_is_kept_beyond_what_a_lowered_quota_could_take_back() {
+    let two = || weighing(database((2, 100)), 2);
+    for (job, units, left) in [(db(3), 2, 2), (two(), 3, 1), (as_gang(two()), 3, 3)] {
+        let mut twins = within_quota(job);
+        allow(&mut twins.cluster, units * UNIT_MB);
+        twins.live().iter().for_each(|alloc| twins.end(alloc, true));
+        add_backlog(&mut twins);
+        play(&mut twins, &BOTH, 60);
+        assert_eq!(rivals(&twins), left, "{units} units");
+    }
+}

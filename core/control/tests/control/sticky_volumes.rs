@@ -6,6 +6,7 @@ use state::Command;
 use state::apply::VolumeCommand;
 
 use crate::farm::with_cpu;
+use crate::quotas::{allow, hold};
 use crate::resizes::submit;
 use crate::reverts::{fail, reverting};
 use crate::servers::{counted, register};
@@ -166,5 +167,20 @@ fn deleting_its_claim_frees_the_room_of_a_crashed_instance() {
 
     let claim = twins.cluster.state.volume_claims().next().unwrap().id.as_str().into();
     twins.cluster.commit(Command::Volume(VolumeCommand::Release(claim)));
+    assert_eq!(twins.live().len(), 1);
+}
+
+#[test]
+fn an_instance_whose_volumes_are_all_deleted_keeps_no_quota() {
+    let mut twins = Twins::run(1, database(1));
+    allow(&mut twins.cluster, 256);
+    hold(&mut twins.cluster, "team");
+    twins.end(&twins.live()[0], true);
+    register(&mut twins.cluster, counted("other", 1), 9_000);
+    assert_eq!(twins.live().len(), 0);
+
+    twins
+        .cluster
+        .commit(Command::Volume(VolumeCommand::Delete { namespace: "default".into(), id: "data-0".into() }));
     assert_eq!(twins.live().len(), 1);
 }
