@@ -76,21 +76,21 @@ pub(super) fn all_fit(state: &State, job: &Job, indexes: &[u32]) -> bool {
     let is_held_up =
         state.quota_holds().any(|held| held.job.id != job.id && held.job.priority >= job.priority)
             && state.allocs().any(|alloc| alloc.is_canary() && !alloc.is_terminal());
-    !is_held_up && is_within_quota(state, job, indexes.len()) && ["rack0", "rack1"].into_iter().any(fit_in)
+    !is_held_up && is_within_quota(state, job, indexes) && ["rack0", "rack1"].into_iter().any(fit_in)
 }
 
-pub(super) fn is_within_quota(state: &State, job: &Job, instances: usize) -> bool {
+pub(super) fn is_within_quota(state: &State, job: &Job, indexes: &[u32]) -> bool {
     let used: u64 =
         state.allocs().filter(|alloc| !alloc.client_terminal()).map(|alloc| all_cpu(&alloc.job)).sum();
     state.quota_of(&job.namespace).is_none()
-        || used + kept_from(state, job) + all_cpu(job) * instances as u64 <= QUOTA_MHZ.unsigned_abs()
+        || used + kept_from(state, job, indexes) + all_cpu(job) * indexes.len() as u64
+            <= QUOTA_MHZ.unsigned_abs()
 }
 
-/// Returns the quota of other services' instances that have run and are down: with data, in a gang or in a deployment. System jobs pass that.
-fn kept_from(state: &State, job: &Job) -> u64 {
+/// Returns the quota of all other instances of services that have run and are down: with data, in a gang or in a deployment. System jobs pass that.
+fn kept_from(state: &State, job: &Job, indexes: &[u32]) -> u64 {
     let others = state.jobs().filter(|other| {
         job.kind() != JobKind::System
-            && other.id != job.id
             && other.kind() == JobKind::Service
             && !other.stop
             && (other.task_groups[0].may_have_home()
@@ -98,7 +98,9 @@ fn kept_from(state: &State, job: &Job) -> u64 {
                 || state.latest_deployment(&other.key()).is_some_and(|latest| latest.status.is_active()))
     });
     let kept = others.flat_map(|other| {
-        (0..other.task_groups[0].count).filter_map(|index| {
+        let is_asked =
+            |index: i64| other.id == job.id && indexes.iter().any(|asked| i64::from(*asked) == index);
+        (0..other.task_groups[0].count).filter(move |index| !is_asked(*index)).filter_map(|index| {
             let key = other.key();
             let own: Vec<_> =
                 state.allocs_of_job(&key).filter(|alloc| i64::from(alloc.index) == index).collect();

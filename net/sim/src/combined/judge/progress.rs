@@ -161,7 +161,7 @@ fn check_nodes(state: &State, job: &Job, live: &[&Alloc]) -> Verdict {
             .any(|alloc| alloc.job.id == job.id && alloc.client == ClientStatus::Failed);
         if !has_failed
             && plain_search::places(state, job, node.id, |_| false) > 0
-            && plain_search::is_within_quota(state, job, 1)
+            && plain_search::is_within_quota(state, job, &[0])
         {
             return Err(format!("is missing on {}", node.name));
         }
