@@ -95,7 +95,9 @@ impl State {
         new.into_iter().for_each(|alloc| used.add(&taken(alloc)));
         self.quota_uses.insert(name, used);
 
-        if one.job.kind() == JobKind::Service {
+        // An update in place can hand an allocation to a job of another type.
+        let [old, new] = [old, new].map(|alloc| alloc.filter(|alloc| alloc.job.kind() == JobKind::Service));
+        if let Some(one) = old.or(new) {
             let key = self.key_of(&one.job);
             let mut used = self.service_quota_uses.remove(&key).unwrap_or_default();
             old.into_iter().for_each(|alloc| used.remove(&taken(alloc)));
