@@ -1,7 +1,8 @@
 //! Reschedule delays: they grow as the policy says, and attempts are limited.
 
 use model::{
-    Alloc, ClientStatus, DelayFunction, Nanos, Reschedule, RescheduleEvent, RescheduleTracker, Timestamp,
+    Alloc, ClientStatus, DelayFunction, Deployment, DeploymentStatus, Nanos, Reschedule, RescheduleEvent,
+    RescheduleTracker, Timestamp,
 };
 
 use crate::availability::was_unknown;
@@ -50,6 +51,16 @@ pub fn next_move(alloc: &Alloc, failed: Timestamp) -> NextMove {
 #[must_use]
 pub fn will_be_rescheduled(alloc: &Alloc) -> bool {
     alloc.transition().force_reschedule == Some(true) || next_move(alloc, ended_at(alloc)).eligible
+}
+
+/// Whether a deployment has failed and keeps an allocation from being replaced. One that was healthy has shown that its version
+/// can run, and an operator may force any other.
+#[must_use]
+pub fn is_held_back_by(deployment: &Deployment, alloc: &Alloc) -> bool {
+    deployment.status == DeploymentStatus::Failed
+        && deployment.id == alloc.deployment
+        && alloc.health.is_none_or(|health| health.healthy != Some(true))
+        && alloc.transition().force_reschedule != Some(true)
 }
 
 /// The delay before the next move.

@@ -1,6 +1,7 @@
 //! The quota that a service will need again: after a failure, in the next step of a rollout, or for a revert.
 
-use model::{ClientStatus, DeploymentStatus, Job, LimitKind, Nanos, WaitReason};
+use model::{AllocTransition, ClientStatus, DeploymentStatus, Job, LimitKind, Nanos, WaitReason};
+use state::Command;
 use testkit::node_id;
 
 use crate::farm::{Farm, as_service, cpu_only, pinned};
@@ -323,4 +324,27 @@ fn nothing_is_kept_beyond_what_a_lowered_quota_could_take_back() {
         play(&mut twins, &BOTH, 60);
         assert_eq!(rivals(&twins), left, "{units} units");
     }
+}
+
+#[test]
+fn a_gang_that_is_forced_to_restart_after_its_deployment_has_failed_keeps_it() {
+    let mut twins = within_quota(as_gang(sized("app", (2, 100))));
+    let old = twins.live();
+    twins.edit();
+    old.iter().for_each(|alloc| twins.end(alloc, false));
+    let new = twins.live();
+    fail(&mut twins).expect("it is active");
+    twins.end(&new[0], true);
+    let down = |twins: &Twins| {
+        let state = &twins.cluster.state;
+        state.down_instances(state.job(&twins.key()).expect("it is registered")).len()
+    };
+    assert_eq!(down(&twins), 0);
+
+    // It finds no node, so that it stays down.
+    BOTH.into_iter().for_each(|number| twins.drain(node_id(number), true));
+    let transition = AllocTransition { force_reschedule: Some(true), ..AllocTransition::default() };
+    let transitions = vec![(new[0].id, transition)];
+    twins.cluster.commit(Command::SetAllocTransitions { transitions, evals: Vec::new() });
+    assert_eq!(down(&twins), 2);
 }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use model::{Alloc, ClientStatus, DesiredStatus, EvalTrigger, Nanos, Timestamp};
-use state::reschedule::{ended_at, next_move};
+use state::reschedule::{ended_at, is_held_back_by, next_move};
 
 use super::disconnect::{has_finished_itself, is_unreplaced};
 use super::scope::Scope;
@@ -106,14 +106,9 @@ fn is_deployed(scope: &Scope<'_>, alloc: &Alloc) -> bool {
     own.is_some_and(|deployment| deployment.status.is_active())
 }
 
-/// Whether a failed deployment keeps an allocation from being replaced. One that was healthy has shown that its version
-/// can run, and an operator may force any other.
+/// Whether the job's deployment keeps an allocation from being replaced.
 pub(super) fn is_held_back(scope: &Scope<'_>, alloc: &Alloc) -> bool {
-    let belongs = scope.deployment.as_ref().is_some_and(|deployment| deployment.id == alloc.deployment);
-    let was_healthy = alloc.health.is_some_and(|health| health.healthy == Some(true));
-    let is_forced = alloc.transition().force_reschedule == Some(true);
-
-    scope.failed() && belongs && !was_healthy && !is_forced
+    scope.deployment.as_ref().is_some_and(|deployment| is_held_back_by(deployment, alloc))
 }
 
 fn last_attempt_failed(alloc: &Alloc) -> bool {

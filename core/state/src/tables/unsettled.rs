@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use model::{Alloc, ClientStatus, DeploymentStatus, DesiredStatus, Job, JobKey, JobKind, Name, TaskGroup};
+use model::{Alloc, ClientStatus, DesiredStatus, Job, JobKey, JobKind, Name, TaskGroup};
 
 use crate::State;
-use crate::reschedule::will_be_rescheduled;
+use crate::reschedule::{is_held_back_by, will_be_rescheduled};
 use crate::storage::{may_be_unclaimed, unclaimed_disks};
 
 /// Whether an allocation of a service with data or in a gang has ended or been stopped, and names no successor.
@@ -58,12 +58,9 @@ impl State {
         let mut down = unclaimed_disks(job, with_data);
         // One with data keeps its share for the version that will repair it.
         let is_held_back = |alloc: &Alloc| {
-            let has_failed = self
-                .deployment(alloc.deployment)
-                .is_some_and(|own| own.status == DeploymentStatus::Failed && own.job_version == job.version);
-            has_failed
+            let own = self.deployment(alloc.deployment).filter(|own| own.job_version == job.version);
+            own.is_some_and(|own| is_held_back_by(own, alloc))
                 && alloc.client == ClientStatus::Failed
-                && alloc.verdict() != Some(true)
                 && !alloc.task_group().is_some_and(TaskGroup::may_have_home)
         };
         let is_over = |alloc: &Alloc| has_failed_for_good(alloc) || is_held_back(alloc);
