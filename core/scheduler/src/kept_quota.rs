@@ -3,7 +3,9 @@
 //!
 //! It follows from the state alone, since the entry that frees it also wakes the jobs that wait. It expires like a hold.
 
+use std::cell::LazyCell;
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use model::{Alloc, Job, Name, Quota, QuotaUse, TaskGroup, Timestamp};
 use state::State;
@@ -28,7 +30,6 @@ pub fn kept_quota(state: &State, is_meant: impl Fn(&str) -> bool) -> Vec<KeptQuo
 }
 
 fn kept_for(state: &State, job: &Job, quota: &Quota) -> Vec<KeptQuota> {
-    let is_recent = |time: Timestamp| state.now.since(time) < state.config.queue().hold_limit;
     let kept = |instance, amounts, will_grow| KeptQuota {
         quota: Name::from(quota.spec.name.as_str()),
         job: job.key(),
@@ -36,14 +37,11 @@ fn kept_for(state: &State, job: &Job, quota: &Quota) -> Vec<KeptQuota> {
         amounts,
         will_grow,
     };
-    let key = job.key();
-    let used = state.service_quota_use(&key);
-    let mut down = state.down_instances(job);
-    down.retain(|last| is_recent(last.modify_time) && has_volumes_left(state, job, last));
+    let used = state.service_quota_use(&job.key());
 
     // What the quota could not take even if the job had it to itself is of no use. A gang needs all its members.
     let (mut taken, mut all, mut crowded_gangs) = (used.clone(), Vec::new(), BTreeSet::new());
-    for last in down {
+    for last in returning(state, job) {
         let amounts = last.task_group().map_or_default(|group| beyond_use(last, group));
         if quota.exceeded(&taken, &amounts).is_empty() {
             taken.add(&amounts);
@@ -54,25 +52,7 @@ fn kept_for(state: &State, job: &Job, quota: &Quota) -> Vec<KeptQuota> {
     }
     all.retain(|kept| kept.instance.as_ref().is_none_or(|(group, _)| !crowded_gangs.contains(&**group)));
 
-    let is_over = state
-        .latest_deployment(&job.key())
-        .is_none_or(|latest| latest.job_version == job.version && !latest.status.is_active());
-    let has_stopped_since = |stable: &Job| {
-        (stable.version..job.version)
-            .any(|version| state.job_version(&key, version).is_some_and(|job| job.stop))
-    };
-    let stable =
-        state.last_stable(&key, job.version).filter(|stable| !job.stable && !has_stopped_since(stable));
-    if let Some(stable) = stable.filter(|_| !is_over && is_recent(Timestamp(job.submit_time.unwrap_or(0)))) {
-        let lacking = |version: &Job| without(total_of(version), &used);
-        let mut amounts = least(lacking(job), &lacking(stable));
-        let has_shrunk =
-            amounts != lacking(stable) && stable.task_groups.iter().any(TaskGroup::may_have_home);
-        if has_shrunk && current_revert_target(state, job).is_some() {
-            // The rest of the job would give back what it has beyond the stable version.
-            let for_revert = least(lacking_beside_data(state, stable), &lacking(stable));
-            amounts.add(&without(for_revert, &amounts));
-        }
+    if let Some(mut amounts) = lacking_for_rollout(state, job, &used) {
         all.iter().for_each(|restart| amounts.remove(&restart.amounts));
         if quota.exceeded(&taken, &amounts).is_empty() {
             all.push(kept(None, amounts, false));
@@ -82,12 +62,48 @@ fn kept_for(state: &State, job: &Job, quota: &Quota) -> Vec<KeptQuota> {
     all
 }
 
-/// Whether some node still has each of the sticky volumes that an instance needs.
-fn has_volumes_left(state: &State, job: &Job, last: &Alloc) -> bool {
-    job.group(&last.group).into_iter().flat_map(TaskGroup::sticky_volumes).all(|request| {
-        let name = request.source_of(last.index);
-        state.volumes().any(|volume| volume.name == name && volume.namespace == job.namespace)
-    })
+fn is_recent(state: &State, time: Timestamp) -> bool {
+    state.now.since(time) < state.config.queue().hold_limit
+}
+
+/// Returns the last allocations of the instances that went down recently, and whose sticky volumes some node still has.
+fn returning<'a>(state: &'a State, job: &Job) -> Vec<&'a Arc<Alloc>> {
+    let volumes = LazyCell::new(|| {
+        let own = state.volumes().filter(|volume| volume.namespace == job.namespace);
+        own.map(|volume| volume.name.as_str()).collect::<BTreeSet<_>>()
+    });
+    let has_volumes = |last: &Alloc| {
+        let mut requests = job.group(&last.group).into_iter().flat_map(TaskGroup::sticky_volumes);
+        requests.all(|request| volumes.contains(&*request.source_of(last.index)))
+    };
+    let mut down = state.down_instances(job);
+    down.retain(|last| is_recent(state, last.modify_time) && has_volumes(last));
+    down
+}
+
+/// Returns what a service needs beyond its use to finish its rollout or to revert it; none if no rollout is under way.
+fn lacking_for_rollout(state: &State, job: &Job, used: &QuotaUse) -> Option<QuotaUse> {
+    let key = job.key();
+    let is_over = state
+        .latest_deployment(&key)
+        .is_none_or(|latest| latest.job_version == job.version && !latest.status.is_active());
+    if job.stable || is_over || !is_recent(state, Timestamp(job.submit_time.unwrap_or(0))) {
+        return None;
+    }
+    let stable = state.last_stable(&key, job.version)?;
+    if state.job_versions(&key).any(|since| since.stop && since.version >= stable.version) {
+        return None;
+    }
+
+    let for_stable = QuotaUse::of_job(stable).without(used);
+    let mut amounts = QuotaUse::of_job(job).without(used).least(&for_stable);
+    let has_shrunk = amounts != for_stable && stable.task_groups.iter().any(TaskGroup::may_have_home);
+    if has_shrunk && current_revert_target(state, job).is_some() {
+        // The rest of the job would give back what it has beyond the stable version.
+        let for_revert = lacking_beside_data(state, stable).least(&for_stable);
+        amounts.add(&for_revert.without(&amounts));
+    }
+    Some(amounts)
 }
 
 /// Returns what the instances with data lack for the version `stable`.
@@ -97,26 +113,6 @@ fn lacking_beside_data(state: &State, stable: &Job) -> QuotaUse {
         sum.add(&stable.group(&last.group).map_or_default(|group| beyond_use(&last, group)));
     }
     sum
-}
-
-/// Returns what all instances of a version count.
-fn total_of(version: &Job) -> QuotaUse {
-    let mut sum = QuotaUse::default();
-    for group in version.task_groups.iter() {
-        sum.add(&QuotaUse::of(group).times(u64::try_from(group.count).unwrap_or(0)));
-    }
-    sum
-}
-
-fn without(mut amounts: QuotaUse, other: &QuotaUse) -> QuotaUse {
-    amounts.remove(other);
-    amounts
-}
-
-/// Returns the smaller amount of each resource.
-fn least(one: QuotaUse, other: &QuotaUse) -> QuotaUse {
-    let excess = without(one.clone(), other);
-    without(one, &excess)
 }
 
 /// Returns what is kept of the quota of a namespace.

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Name, Share, Task, TaskGroup};
+use crate::{Job, Name, Share, Task, TaskGroup};
 
 /// The memory counted for a task without a memory limit, in MiB: more than any quota allows.
 const UNBOUNDED_MB: u64 = 1 << 40;
@@ -34,6 +34,16 @@ impl QuotaUse {
     pub fn of(group: &TaskGroup) -> Self {
         let mut used = Self::default();
         group.tasks.iter().for_each(|task| used.add_task(task));
+        used
+    }
+
+    /// Returns the usage of all instances of a job.
+    #[must_use]
+    pub fn of_job(job: &Job) -> Self {
+        let mut used = Self::default();
+        for group in job.task_groups.iter() {
+            used.add(&Self::of(group).times(u64::try_from(group.count).unwrap_or(0)));
+        }
         used
     }
 
@@ -102,6 +112,20 @@ impl QuotaUse {
                 self.devices.insert(Name::clone(name), left);
             }
         }
+    }
+
+    /// Returns what it has of each resource beyond `other`.
+    #[must_use]
+    pub fn without(&self, other: &Self) -> Self {
+        let mut rest = self.clone();
+        rest.remove(other);
+        rest
+    }
+
+    /// Returns the smaller amount of each resource.
+    #[must_use]
+    pub fn least(&self, other: &Self) -> Self {
+        self.without(&self.without(other))
     }
 
     /// Returns the amount of used devices that could match `name`.

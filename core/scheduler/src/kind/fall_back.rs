@@ -6,6 +6,7 @@ use model::{ClientStatus, JobKind, Timestamp};
 use state::reschedule::ended_at;
 
 use super::writer::{Writer, request};
+use crate::growth::is_earlier;
 use crate::reconcile::{GroupOutcome, PendingPlacement};
 
 impl Writer<'_, '_> {
@@ -27,9 +28,7 @@ impl Writer<'_, '_> {
         // A version that came after the failure may be its repair.
         let awaits_repair = previous.client == ClientStatus::Failed
             && ended_at(previous) <= Timestamp(place.job.submit_time.unwrap_or(0));
-        let is_outdated =
-            previous.job.create_index == place.job.create_index && previous.job.version < place.job.version;
-        if place.job.kind() != JobKind::Service || !is_outdated || awaits_repair {
+        if place.job.kind() != JobKind::Service || !is_earlier(&place.job, previous) || awaits_repair {
             return false;
         }
 

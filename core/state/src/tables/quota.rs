@@ -71,7 +71,6 @@ impl State {
     pub(crate) fn remove_quota(&mut self, name: &str) {
         self.quotas.remove(name);
         self.quota_uses.remove(name);
-        self.service_quota_uses = self.counted_service_quota_uses();
         self.indexes.set(Table::Quotas, self.index);
     }
 

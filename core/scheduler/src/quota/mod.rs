@@ -3,6 +3,8 @@
 //! The same rule decides when a plan is made and when it is committed, so that a quota is never exceeded by a plan.
 //! The concurrency limit of a parameterized job is enforced in the same way.
 
+mod kept;
+
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -12,6 +14,8 @@ use model::{
 use state::State;
 use state::tables::ActiveQuotaHold;
 
+pub use self::kept::KeptQuota;
+use self::kept::OwnParts;
 use crate::DispatchLimit;
 use crate::backfill::longest_stay;
 
@@ -24,75 +28,16 @@ pub(crate) struct QuotaLedger<'a> {
     dispatches: Option<DispatchLimit>,
 }
 
-/// A part of a quota that is kept for a service.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct KeptQuota {
-    /// The name of the quota.
-    pub quota: Name,
-    pub(crate) job: JobKey,
-    /// The group and index of the instance that will start again. None for a rollout or a revert, whose part any of the job's groups may use.
-    pub(crate) instance: Option<(Name, u32)>,
-    pub(crate) amounts: QuotaUse,
-    /// Whether the instance will need more than that. Two such would keep each other out, so neither binds the other.
-    pub(crate) will_grow: bool,
-}
-
-impl KeptQuota {
-    /// Returns a key that tells it from all other parts.
-    #[must_use]
-    pub const fn order(&self) -> (&JobKey, Option<&(Name, u32)>) {
-        (&self.job, self.instance.as_ref())
-    }
-}
-
-/// What is kept for a job's own instances.
-#[derive(Debug, Clone, Default)]
-struct OwnParts {
-    by_instance: BTreeMap<(Name, u32), KeptQuota>,
-    /// The sums of the parts whose instances keep their size, and of those that will grow.
-    steady: QuotaUse,
-    growing: QuotaUse,
-}
-
-impl OwnParts {
-    fn insert(&mut self, instance: (Name, u32), kept: KeptQuota) {
-        self.sum_of(&kept).add(&kept.amounts);
-        self.by_instance.insert(instance, kept);
-    }
-
-    fn remove(&mut self, instance: &(Name, u32)) -> Option<QuotaUse> {
-        let kept = self.by_instance.remove(instance)?;
-        self.sum_of(&kept).remove(&kept.amounts);
-        Some(kept.amounts)
-    }
-
-    const fn sum_of(&mut self, kept: &KeptQuota) -> &mut QuotaUse {
-        if kept.will_grow { &mut self.growing } else { &mut self.steady }
-    }
-
-    /// Returns the sum of those that bind an allocation whose `own` part that is.
-    fn binding(&self, own: Option<&KeptQuota>) -> QuotaUse {
-        let mut sum = self.steady.clone();
-        if own.is_none_or(|own| !own.will_grow) {
-            sum.add(&self.growing);
-            own.into_iter().for_each(|own| sum.remove(&own.amounts));
-        }
-        sum
-    }
-}
-
 fn instance(group: &TaskGroup, heir_of: Option<u32>) -> Option<(Name, u32)> {
     heir_of.map(|index| (Name::from(group.name.as_str()), index))
 }
 
 /// Returns the part of `ask` that would take the use beyond a `level`, and the use with the rest of it.
 fn beyond(level: &QuotaUse, used: &QuotaUse, ask: &QuotaUse) -> (QuotaUse, QuotaUse) {
-    let (mut room, mut excess, mut taken) = (level.clone(), ask.clone(), used.clone());
-    room.remove(used);
-    excess.remove(&room);
-    taken.add(ask);
-    taken.remove(&excess);
-    (excess, taken)
+    let within = ask.least(&level.without(used));
+    let mut taken = used.clone();
+    taken.add(&within);
+    (ask.without(&within), taken)
 }
 
 type Change = fn(&mut QuotaUse, &QuotaUse);
