@@ -348,3 +348,37 @@ fn a_gang_that_is_forced_to_restart_after_its_deployment_has_failed_keeps_it() {
     twins.cluster.commit(Command::SetAllocTransitions { transitions, evals: Vec::new() });
     assert_eq!(down(&twins), 2);
 }
+
+#[test]
+fn a_version_that_could_not_be_reverted_above_a_lowered_quota_waits() {
+    for job in [db(3), as_gang(db(3)), sized("app", (3, 100))] {
+        let mut twins = within_quota(reverting(job));
+        play(&mut twins, &BOTH, 20);
+        let ids = |twins: &Twins| Vec::from_iter(twins.live().iter().map(|alloc| alloc.id));
+        let before = ids(&twins);
+        allow(&mut twins.cluster, 2 * UNIT_MB);
+        twins.edit();
+        play(&mut twins, &BOTH, 60);
+        assert_eq!(ids(&twins), before);
+
+        twins.drain(node_id(1), true);
+        play(&mut twins, &BOTH, 120);
+        assert_eq!(Vec::from_iter(twins.live().iter().map(|alloc| alloc.job.version)), vec![0; before.len()]);
+
+        allow(&mut twins.cluster, 3 * UNIT_MB);
+        play(&mut twins, &BOTH, 120);
+        assert_eq!(last_deployment(&twins), (1, DeploymentStatus::Successful));
+    }
+}
+
+#[test]
+fn a_revert_passes_a_quota_that_was_lowered_meanwhile() {
+    let mut twins = within_quota(reverting(db(3)));
+    let old = twins.live();
+    twins.edit();
+    twins.end(&old[0], false);
+    allow(&mut twins.cluster, 2 * UNIT_MB);
+    fail(&mut twins).expect("it is active");
+    play(&mut twins, &BOTH, 100);
+    assert_eq!(last_deployment(&twins), (2, DeploymentStatus::Successful));
+}

@@ -4,6 +4,7 @@
 //! The concurrency limit of a parameterized job is enforced in the same way.
 
 mod kept;
+mod lowered;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -16,6 +17,7 @@ use state::tables::ActiveQuotaHold;
 
 pub use self::kept::KeptQuota;
 use self::kept::OwnParts;
+use self::lowered::risks_stable;
 use crate::DispatchLimit;
 use crate::backfill::longest_stay;
 
@@ -47,7 +49,8 @@ type Change = fn(&mut QuotaUse, &QuotaUse);
 struct QuotaWithUse<'a> {
     quota: &'a Arc<Quota>,
     used: QuotaUse,
-    /// The use without the plan. A plan that adds nothing to that passes even a quota that was lowered below it.
+    /// The use without the plan. A plan that adds nothing to that passes even a quota that was lowered below it, unless it
+    /// [risks a stable instance](risks_stable).
     before: QuotaUse,
     /// What the job's allocations count that the plan stops, by group and index. Only a successor gets that before they have ended,
     /// since only it waits for them.
@@ -215,8 +218,15 @@ impl<'a> QuotaLedger<'a> {
         }
         let held = self.held.as_ref()?;
         let (used, ask) = (held.used_beside(group, heir_of), QuotaUse::of(group));
-        let (added, total) = beyond(&held.before, &used, &ask);
-        let limits = held.quota.exceeded(&total, &added);
+        let mut limits = held.quota.exceeded(&used, &ask);
+        let is_risky = |index| risks_stable(self.state, &self.job, (group, index), held.quota, &used);
+        if !limits.is_empty() {
+            let (added, total) = beyond(&held.before, &used, &ask);
+            let by_addition = held.quota.exceeded(&total, &added);
+            if !by_addition.is_empty() || !heir_of.is_some_and(is_risky) {
+                limits = by_addition;
+            }
+        }
         if !limits.is_empty() {
             return held.exceeded_alone(&ask).or(Some(Overrun { kind: LimitKind::Quota, limits }));
         }
