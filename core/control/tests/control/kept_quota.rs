@@ -1,11 +1,13 @@
 //! The quota that a service will need again: after a failure, in the next step of a rollout, or for a revert.
 
-use model::{AllocTransition, ClientStatus, DeploymentStatus, Job, LimitKind, Nanos, WaitReason};
+use model::{
+    AllocTransition, ClientStatus, DeploymentStatus, Job, LimitKind, Nanos, QuotaResources, WaitReason,
+};
 use state::Command;
 use testkit::node_id;
 
 use crate::farm::{Farm, as_service, cpu_only, pinned};
-use crate::quotas::{allow, hold};
+use crate::quotas::{allow, allow_all, hold};
 use crate::resizes::{application, databases, sized, submit};
 use crate::returns::{BOTH, last_deployment, play, update};
 use crate::reverts::{as_gang, cache, database, fail, idle, reverting, rivals, start};
@@ -381,4 +383,38 @@ fn a_revert_passes_a_quota_that_was_lowered_meanwhile() {
     fail(&mut twins).expect("it is active");
     play(&mut twins, &BOTH, 100);
     assert_eq!(last_deployment(&twins), (2, DeploymentStatus::Successful));
+}
+
+#[test]
+fn a_rollout_that_fits_only_in_larger_steps_says_so() {
+    let version = |(db_units, db_mhz), (web_units, web_mhz), max_parallel| {
+        let mut job = weighing(application((1, db_mhz), (3, web_mhz), 0), db_units);
+        job.task_groups.reverse();
+        update(&mut job).max_parallel = max_parallel;
+        weighing(job, web_units)
+    };
+    let blames_steps = |twins: &Twins| {
+        let key = twins.key();
+        let evals = twins.cluster.state.evals_of_job(&key).filter(|eval| !eval.failed.is_empty());
+        let last = evals.max_by_key(|eval| eval.modify_index).expect("it waits");
+        last.failed.values().all(|metric| metric.pass.quota_exhausted[0].contains("max_parallel"))
+    };
+    let (mut twins, _) = start(version((1, 700), (2, 100), 1));
+    play(&mut twins, &BOTH, 20);
+    allow_all(
+        &mut twins.cluster,
+        QuotaResources { cpu: 1_000, memory_mb: 7 * UNIT_MB, ..QuotaResources::default() },
+    );
+    hold(&mut twins.cluster, "team");
+
+    for (db_units, is_to_blame) in [(5, false), (4, true)] {
+        submit(&mut twins, version((db_units, 400), (1, 200), 1));
+        play(&mut twins, &BOTH, 20);
+        assert_eq!(Vec::from_iter(twins.live().iter().map(|alloc| alloc.job.version)), [0; 4]);
+        assert_eq!(blames_steps(&twins), is_to_blame);
+    }
+
+    submit(&mut twins, version((4, 400), (1, 200), 3));
+    play(&mut twins, &BOTH, 60);
+    assert_eq!(last_deployment(&twins), (3, DeploymentStatus::Successful));
 }

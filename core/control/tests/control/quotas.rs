@@ -10,7 +10,10 @@ use crate::servers::{add_node, counted, register, registration, report_all_healt
 
 /// Lets allocations ask for that much memory together.
 pub(crate) fn allow(cluster: &mut Cluster, memory_mb: i64) {
-    let region_limit = QuotaResources { memory_mb, ..QuotaResources::default() };
+    allow_all(cluster, QuotaResources { memory_mb, ..QuotaResources::default() });
+}
+
+pub(crate) fn allow_all(cluster: &mut Cluster, region_limit: QuotaResources) {
     let limit = QuotaLimit { region: "global".to_owned(), region_limit, ..QuotaLimit::default() };
     let spec = QuotaSpec { name: "team".to_owned(), limits: vec![limit], ..QuotaSpec::default() };
     let quota = Quota { spec, region: "global".into() };

@@ -10,6 +10,7 @@ use super::coming_growth::{Growth, SparedRoom};
 use super::hold::{hold_homes, hold_through_delays, next_hold};
 use super::quota_hold::next_quota_hold;
 use super::resize::{crowded_by_old_version, defer_added_instances};
+use super::small_steps::advise_larger_steps;
 use super::stay::Stay;
 use super::writer::Writer;
 use crate::cluster::Cluster;
@@ -127,6 +128,7 @@ fn plan(
         spared: SparedRoom::default(),
     };
     writer.write(&outcomes, &growth);
+    advise_larger_steps(&scope, &outcomes, &mut builder);
     growth.hold(&mut placer, &job, &builder.plan);
     hold_homes(&scope, &builder.plan, placer.awaited_homes(), &mut followups);
 

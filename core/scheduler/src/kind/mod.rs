@@ -11,6 +11,7 @@ mod quota_hold;
 mod resize;
 mod return_home;
 mod service;
+mod small_steps;
 mod stay;
 mod swap;
 mod sysbatch;
