@@ -215,6 +215,16 @@ impl<'a> PlanBuilder<'a> {
         }
     }
 
+    /// Replaces a group's lack of quota with a `failure` on the nodes. Both are awaited then.
+    pub(crate) fn await_nodes_too(&mut self, group: &str, failure: impl FnOnce() -> Box<AllocMetric>) {
+        let lacks_quota = |metric: &AllocMetric| !metric.pass.quota_exhausted.is_empty();
+        let Some(known) = self.failed.get_mut(group).filter(|known| lacks_quota(known)) else { return };
+        let failure = failure();
+        if !lacks_quota(&failure) {
+            *known = AllocMetric { coalesced_failures: known.coalesced_failures, ..*failure };
+        }
+    }
+
     /// The counts of a group.
     pub(crate) fn desired_of(&mut self, group: &str) -> &mut DesiredUpdates {
         if !self.desired.contains_key(group) {

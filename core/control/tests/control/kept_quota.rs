@@ -418,3 +418,34 @@ fn a_rollout_that_fits_only_in_larger_steps_says_so() {
     play(&mut twins, &BOTH, 60);
     assert_eq!(last_deployment(&twins), (3, DeploymentStatus::Successful));
 }
+
+#[test]
+fn a_revert_to_an_older_stable_version_passes_a_lowered_quota() {
+    let mut twins = within_quota(db(3));
+    twins.edit();
+    play(&mut twins, &BOTH, 60);
+    allow(&mut twins.cluster, 2 * UNIT_MB);
+    submit(&mut twins, db(3));
+    play(&mut twins, &BOTH, 60);
+    assert_eq!(last_deployment(&twins), (2, DeploymentStatus::Successful));
+}
+
+#[test]
+fn the_stable_version_returns_also_when_it_finds_a_node_only_later() {
+    for job in [database((2, 100)), sized("app", (2, 100)), as_gang(database((2, 100)))] {
+        let mut twins = within_quota(weighing(job.clone(), 2));
+        play(&mut twins, &BOTH, 20);
+        submit(&mut twins, weighing(job, 5));
+        idle(&mut twins);
+        BOTH.into_iter().for_each(|number| twins.drain(node_id(number), true));
+        play(&mut twins, &BOTH, 120);
+        twins.live().iter().for_each(|alloc| twins.end(alloc, true));
+        play(&mut twins, &BOTH, 120);
+        assert_eq!(twins.live().len(), 0);
+
+        twins.drain(node_id(2), false);
+        play(&mut twins, &BOTH, 120);
+        let versions = Vec::from_iter(twins.live().iter().map(|alloc| alloc.job.version));
+        assert_eq!(versions, [0, 0], "{}", twins.cluster.show("app"));
+    }
+}

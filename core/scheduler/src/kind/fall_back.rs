@@ -2,44 +2,52 @@
 
 use std::sync::Arc;
 
-use model::{ClientStatus, JobKind, Timestamp};
+use model::{Alloc, ClientStatus, JobKind, Timestamp};
 use state::reschedule::ended_at;
 
 use super::writer::{Writer, request};
 use crate::growth::is_earlier;
+use crate::place::Request;
 use crate::reconcile::{GroupOutcome, PendingPlacement};
 
 impl Writer<'_, '_> {
-    /// Returns the same placement with the version of its predecessor, if that is stable.
-    pub(super) fn as_stable(&self, place: &PendingPlacement) -> Option<PendingPlacement> {
-        let previous = place.previous.as_ref()?;
+    /// Returns the same placement with the version of the instance's `previous` allocation, if that is stable.
+    pub(super) fn as_stable(&self, place: &PendingPlacement, previous: &Alloc) -> Option<PendingPlacement> {
         let job =
             self.snapshot.job_version(&previous.job_key(), previous.job.version).filter(|job| job.stable)?;
         Some(PendingPlacement { job: Arc::clone(job), ..place.clone() })
     }
 
     /// Places an instance like that if its update lacks quota, and returns whether it did. The update stays queued.
-    pub(super) fn return_until_quota(&mut self, outcome: &GroupOutcome, place: &PendingPlacement) -> bool {
-        let failure = self.builder.failed.get(&outcome.group);
-        let lacks_quota = failure.is_some_and(|metric| !metric.pass.quota_exhausted.is_empty());
-        let Some(previous) = place.previous.as_ref().filter(|_| lacks_quota && !place.canary) else {
-            return false;
-        };
+    pub(super) fn return_until_quota(
+        &mut self,
+        outcome: &GroupOutcome,
+        place: &PendingPlacement,
+        previous: &Alloc,
+    ) -> bool {
         // A version that came after the failure may be its repair.
         let awaits_repair = previous.client == ClientStatus::Failed
             && ended_at(previous) <= Timestamp(place.job.submit_time.unwrap_or(0));
-        if place.job.kind() != JobKind::Service || !is_earlier(&place.job, previous) || awaits_repair {
+        let is_outdated = place.job.kind() == JobKind::Service && is_earlier(&place.job, previous);
+        if self.yields || place.canary || !is_outdated || awaits_repair || !self.lacks_quota(outcome, place) {
             return false;
         }
 
-        let Some(as_before) = self.as_stable(place) else { return false };
+        let Some(as_before) = self.as_stable(place, previous) else { return false };
         let Some(at) = as_before.job.group_position(&outcome.group) else { return false };
         let mut request = request(self.snapshot, &as_before.job, at, &as_before);
         let placed = self.placer.place_at_home(&as_before.job, at, &mut request);
         let Some(placed) = placed.or_else(|| self.placer.try_place(&as_before.job, at, &mut request)) else {
+            self.builder
+                .await_nodes_too(&outcome.group, || self.placer.obstructed(&as_before.job, at, &request));
             return false;
         };
         self.record(outcome, &as_before, placed);
         true
+    }
+
+    fn lacks_quota(&self, outcome: &GroupOutcome, place: &PendingPlacement) -> bool {
+        let request = Request { index: place.index, ..Request::default() };
+        place.job.group(&outcome.group).is_some_and(|group| self.placer.over_quota(group, &request).is_some())
     }
 }

@@ -102,8 +102,7 @@ fn plan(
     };
     let (mut outcomes, ruled_out) = reconcile(&scope, allocs, &mut followups);
     let created = settle(&mut deployments, eval, &job, &mut outcomes, options.now);
-    let active = deployments.current.as_ref().filter(|deployment| deployment.status.is_active());
-    let active = created.as_ref().or(active.map(AsRef::as_ref));
+    let active = created.as_ref().or_else(|| deployments.active());
     let (deployment, growth) = (active.map(|active| active.id), Growth::of(&scope, active));
     growth.make_way(&scope, &mut outcomes);
     let submitted = deployments.of_submission(eval);

@@ -29,7 +29,7 @@ impl Writer<'_, '_> {
         place: &PendingPlacement,
     ) -> bool {
         let Some((previous, metric)) = self.awaits_later_steps(outcomes, place) else { return false };
-        let has_returned = self.as_stable(place).is_some_and(|as_before| {
+        let has_returned = self.as_stable(place, previous).is_some_and(|as_before| {
             self.in_room_of(place.stop_previous.then_some(previous), place.index, |writer| {
                 writer.place_at_home(outcome, &as_before)
             })

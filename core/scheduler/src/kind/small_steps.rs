@@ -9,6 +9,7 @@ use model::{Alloc, LimitKind, QuotaUse};
 use state::tables::counts_for_quota;
 
 use crate::growth::is_replaced;
+use crate::kept_quota::kept_for_namespace;
 use crate::plan_builder::PlanBuilder;
 use crate::reconcile::{GroupOutcome, Scope};
 
@@ -23,7 +24,10 @@ pub(super) fn advise_larger_steps(
     let lacks_quota = |outcome: &&GroupOutcome| {
         let failure = builder.failed.get(&outcome.group).map(|metric| &metric.pass);
         !outcome.destructive.is_empty()
-            && failure.is_some_and(|pass| pass.limit == LimitKind::Quota && !pass.quota_exhausted.is_empty())
+            && failure.is_some_and(|pass| {
+                matches!(pass.limit, LimitKind::Quota | LimitKind::HeldQuota)
+                    && !pass.quota_exhausted.is_empty()
+            })
     };
     let stalled: Vec<_> = outcomes.iter().filter(lacks_quota).collect();
     let is_idle = builder.plan.placements.is_empty() && builder.plan.stops.is_empty();
@@ -53,7 +57,10 @@ pub(super) fn advise_larger_steps(
 fn fits_as_a_whole(scope: &Scope<'_>) -> bool {
     let state = scope.snapshot;
     state.quota_of(&scope.job.namespace).is_some_and(|quota| {
-        let of_others = state.quota_use(&quota.spec.name).without(&state.service_quota_use(&scope.eval.job));
+        let mut of_others =
+            state.quota_use(&quota.spec.name).without(&state.service_quota_use(&scope.eval.job));
+        let kept = kept_for_namespace(state, &scope.job.namespace);
+        kept.iter().filter(|kept| kept.job != scope.eval.job).for_each(|kept| of_others.add(&kept.amounts));
         quota.exceeded(&of_others, &QuotaUse::of_job(scope.job)).is_empty()
     })
 }

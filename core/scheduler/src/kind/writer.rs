@@ -1,5 +1,6 @@
 //! Turning the outcomes of a service or batch job's groups into stops, updates and placements.
 
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -15,7 +16,7 @@ use super::give_way::{gang_gives_way, group_gives_way};
 use crate::gang::{GangRequest, Member};
 use crate::place::{Placed, Placer, Request};
 use crate::plan_builder::{Extras, PlanBuilder};
-use crate::reconcile::{GangStart, GroupOutcome, PendingPlacement, Stop};
+use crate::reconcile::{GangStart, GroupOutcome, PendingPlacement, Stop, departed};
 
 /// The failures after which a group is given up whose instances have volumes of their own, so that one does not speak for the next.
 const MAX_FAILURES: usize = 256;
@@ -218,11 +219,18 @@ impl<'a> Writer<'_, 'a> {
     fn place(&mut self, outcome: &GroupOutcome, placements: &[&PendingPlacement]) {
         self.placer.expect(placements.len());
         let mut surplus = outcome.surplus.clone();
+        // An instance whose move found no room at first has no predecessor.
+        let (snapshot, job) = (self.snapshot, self.job);
+        let departed = LazyCell::new(|| departed(snapshot, job, &outcome.group));
+        let may_fall_back = snapshot.quota_of(&job.namespace).is_some();
         for place in placements {
-            if !self.place_one(outcome, place, &mut surplus)
-                && !self.return_until_quota(outcome, place)
-                && let Some(previous) = place.previous.as_ref().filter(|_| place.reschedule)
-            {
+            if self.place_one(outcome, place, &mut surplus) {
+                continue;
+            }
+            let last = || place.previous.as_ref().or_else(|| departed.get(&place.index).copied());
+            let has_returned =
+                may_fall_back && last().is_some_and(|last| self.return_until_quota(outcome, place, last));
+            if let Some(previous) = place.previous.as_ref().filter(|_| place.reschedule && !has_returned) {
                 self.builder.reschedule_failed(previous);
             }
         }

@@ -56,7 +56,7 @@ impl Placer<'_> {
     }
 
     /// Returns the metrics of the failure if one more allocation of a group would exceed the namespace's quota.
-    pub(super) fn over_quota(&self, group: &TaskGroup, request: &Request) -> Option<Box<AllocMetric>> {
+    pub(crate) fn over_quota(&self, group: &TaskGroup, request: &Request) -> Option<Box<AllocMetric>> {
         self.quota_failure(self.quota.exceeded(group, request.heir_of(group)))
     }
 

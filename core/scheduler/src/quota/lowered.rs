@@ -1,6 +1,6 @@
 //! Updates above a quota that was lowered. An instance that fails there cannot start again, so a stable one is not put at risk.
 
-use model::{JobKey, JobKind, Quota, QuotaUse, TaskGroup, needs_replacement};
+use model::{Job, JobKey, JobKind, Quota, QuotaUse, TaskGroup, needs_replacement};
 use state::State;
 
 use crate::growth::is_replaced;
@@ -24,7 +24,11 @@ pub(super) fn risks_stable(
     let mut total = used.clone();
     total.add(&ask);
     let gives_back = !quota.exceeded(&total, &QuotaUse::of(old).without(&ask)).is_empty();
-    if gives_back || job.group(&group.name) != Some(group) || !needs_replacement(stable, job, &group.name) {
+    let is_proven = |earlier: &Job| earlier.stable && !needs_replacement(earlier, job, &group.name);
+    if gives_back
+        || job.group(&group.name) != Some(group)
+        || state.job_versions(key).any(|earlier| is_proven(earlier))
+    {
         return false;
     }
 

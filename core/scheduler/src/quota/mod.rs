@@ -218,13 +218,13 @@ impl<'a> QuotaLedger<'a> {
         }
         let held = self.held.as_ref()?;
         let (used, ask) = (held.used_beside(group, heir_of), QuotaUse::of(group));
-        let mut limits = held.quota.exceeded(&used, &ask);
         let is_risky = |index| risks_stable(self.state, &self.job, (group, index), held.quota, &used);
-        if !limits.is_empty() {
-            let (added, total) = beyond(&held.before, &used, &ask);
-            let by_addition = held.quota.exceeded(&total, &added);
-            if !by_addition.is_empty() || !heir_of.is_some_and(is_risky) {
-                limits = by_addition;
+        let (added, total) = beyond(&held.before, &used, &ask);
+        let mut limits = held.quota.exceeded(&total, &added);
+        if limits.is_empty() {
+            let above_lowered = held.quota.exceeded(&used, &ask);
+            if !above_lowered.is_empty() && heir_of.is_some_and(is_risky) {
+                limits = above_lowered;
             }
         }
         if !limits.is_empty() {

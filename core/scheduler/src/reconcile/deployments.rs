@@ -48,6 +48,11 @@ impl Deployments {
         found
     }
 
+    /// Returns the current one, unless it has ended.
+    pub(crate) fn active(&self) -> Option<&Deployment> {
+        self.current.as_deref().filter(|deployment| deployment.status.is_active())
+    }
+
     /// Returns the running or failed deployment of the version that an evaluation submits. Whoever follows the evaluation
     /// needs its result, even if the job is unchanged and there is nothing to schedule.
     pub(crate) fn of_submission(&self, eval: &Eval) -> Option<DeploymentId> {

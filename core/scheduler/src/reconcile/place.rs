@@ -7,6 +7,7 @@ use std::sync::Arc;
 use model::{
     Alloc, ClientStatus, DeploymentStatus, DesiredStatus, Job, StopReason, TaskGroup, needs_replacement,
 };
+use state::State;
 use state::storage::unclaimed_disks;
 
 use super::disconnect::{has_heir, was_away};
@@ -65,7 +66,7 @@ impl PlacementSources<'_> {
             names.next(missing)
         };
         let departed = if self.canarying && is_stateful(scope, group) {
-            departed(scope, group)
+            departed(scope.snapshot, scope.job, group)
         } else {
             BTreeMap::new()
         };
@@ -82,7 +83,7 @@ impl PlacementSources<'_> {
         let taken: BTreeSet<u32> =
             self.existing.iter().copied().chain(place.iter().map(|place| place.index)).collect();
         let is_wanted = |index: u32| (index as usize) < self.count || !is_stateful(scope, group);
-        let returning = departed(scope, group).into_values().filter(|alloc| {
+        let returning = departed(scope.snapshot, scope.job, group).into_values().filter(|alloc| {
             !taken.contains(&alloc.index) && is_wanted(alloc.index) && !is_held_back(scope, alloc)
         });
         for alloc in returning.take(missing) {
@@ -165,7 +166,7 @@ pub(super) fn keep_stable_out_of_turn(scope: &Scope<'_>, step: &Step<'_>, outcom
     let excess = taken.saturating_sub(step.free_slots(scope));
 
     // A move that found no room at first has no predecessor here.
-    let departed = LazyCell::new(|| departed(scope, &group.name));
+    let departed = LazyCell::new(|| departed(scope.snapshot, scope.job, &group.name));
     let stable_version = |place: &PendingPlacement| {
         let moved = place.previous.as_ref().or_else(|| departed.get(&place.index).copied())?;
         let is_protected = moved.transition().should_migrate() && (group.is_stateful() || was_away(moved));
@@ -187,7 +188,7 @@ fn inherit_attempts(
     let has_attempts = |alloc: &Alloc| was_lost(alloc) && alloc.reschedule().is_some();
     let may_return = placements.iter().any(|place| place.previous.is_none())
         && scope.snapshot.allocs_of_job(&scope.eval.job).any(|alloc| has_attempts(alloc));
-    let departed = if may_return { departed(scope, group) } else { BTreeMap::new() };
+    let departed = if may_return { departed(scope.snapshot, scope.job, group) } else { BTreeMap::new() };
 
     for place in &mut placements {
         let lost = match &place.previous {
@@ -214,12 +215,13 @@ fn is_stateful(scope: &Scope<'_>, group: &str) -> bool {
 }
 
 /// Returns the last allocation of each instance that had to leave its node and was not placed again.
-fn departed<'a>(scope: &Scope<'a>, group: &str) -> BTreeMap<u32, &'a Arc<Alloc>> {
+pub(crate) fn departed<'a>(state: &'a State, job: &Job, group: &str) -> BTreeMap<u32, &'a Arc<Alloc>> {
     let had_to_leave = |alloc: &Alloc| {
         alloc.desired != DesiredStatus::Stop || was_lost(alloc) || alloc.transition().should_migrate()
     };
-    let allocs = scope.snapshot.allocs_of_job(&scope.eval.job).filter(|alloc| &*alloc.group == group);
-    let last = unclaimed_disks(scope.job, allocs).into_iter();
+    let key = job.key();
+    let allocs = state.allocs_of_job(&key).filter(|alloc| &*alloc.group == group);
+    let last = unclaimed_disks(job, allocs).into_iter();
     last.filter(|alloc| had_to_leave(alloc)).map(|alloc| (alloc.index, alloc)).collect()
 }
 
