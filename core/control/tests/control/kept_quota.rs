@@ -449,3 +449,15 @@ fn the_stable_version_returns_also_when_it_finds_a_node_only_later() {
         assert_eq!(versions, [0, 0], "{}", twins.cluster.show("app"));
     }
 }
+
+#[test]
+fn the_stable_version_does_not_return_after_a_stop() {
+    let mut twins = within_quota(db(3));
+    BOTH.into_iter().for_each(|number| twins.drain(node_id(number), true));
+    play(&mut twins, &BOTH, 60);
+    twins.stop();
+    twins.drain(node_id(1), false);
+    submit(&mut twins, db(5));
+    play(&mut twins, &BOTH, 60);
+    assert_eq!(twins.live().len(), 0);
+}

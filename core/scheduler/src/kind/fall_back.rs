@@ -8,13 +8,12 @@ use state::reschedule::ended_at;
 use super::writer::{Writer, request};
 use crate::growth::is_earlier;
 use crate::place::Request;
-use crate::reconcile::{GroupOutcome, PendingPlacement};
+use crate::reconcile::{GroupOutcome, PendingPlacement, version_to_resume};
 
 impl Writer<'_, '_> {
-    /// Returns the same placement with the version of the instance's `previous` allocation, if that is stable.
+    /// Returns the same placement with the version of the instance's `previous` allocation, if that is stable and was not stopped.
     pub(super) fn as_stable(&self, place: &PendingPlacement, previous: &Alloc) -> Option<PendingPlacement> {
-        let job =
-            self.snapshot.job_version(&previous.job_key(), previous.job.version).filter(|job| job.stable)?;
+        let job = version_to_resume(self.snapshot, self.job, previous).filter(|job| job.stable)?;
         Some(PendingPlacement { job: Arc::clone(job), ..place.clone() })
     }
 

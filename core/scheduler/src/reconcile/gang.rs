@@ -12,8 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use model::{
-    Alloc, ClientStatus, DesiredStatus, GangGroups, Job, RescheduleEvent, StopReason, TaskGroup,
-    needs_replacement,
+    Alloc, ClientStatus, DesiredStatus, GangGroups, RescheduleEvent, StopReason, TaskGroup, needs_replacement,
 };
 use state::reschedule::will_be_rescheduled;
 
@@ -21,6 +20,7 @@ use super::followup::Followups;
 use super::gang_run::{GangRun, is_lost};
 use super::group::{deployment_state, note_later};
 use super::outcome::{GangStart, GroupOutcome, PendingPlacement, Stop};
+use super::place::version_to_resume;
 use super::reschedule::{is_held_back, sort};
 use super::scope::Scope;
 use super::taint::{Class, classify};
@@ -154,7 +154,9 @@ impl<'a> Reconciler<'a> {
     fn prepare_fallback(&mut self, followups: &mut Followups<'_>) {
         let scope = self.scope;
         let Some(last) = self.allocs.iter().max_by_key(|alloc| alloc.create_index) else { return };
-        let Some(job) = self.version_to_resume(last) else { return };
+        let Some(job) = version_to_resume(scope.snapshot, scope.job, last).filter(|_| !scope.batch) else {
+            return;
+        };
         let is_within =
             |gang: &GangGroups<'_>| gang.groups.iter().all(|group| self.gang.contains(&group.name));
         let Some(gang) = job.gang_of(&last.group).filter(is_within) else { return };
@@ -168,21 +170,6 @@ impl<'a> Reconciler<'a> {
                 start.fallback = Some(fallback);
             }
         }
-    }
-
-    /// Returns the earlier version of a service that a member had, unless the gang was stopped since.
-    fn version_to_resume(&self, member: &Alloc) -> Option<&'a Arc<Job>> {
-        let scope = self.scope;
-        let mut later =
-            scope.snapshot.job_versions(&scope.eval.job).filter(|job| job.version > member.job.version);
-        let was_stopped =
-            later.any(|job| job.stop || job.group(&member.group).is_none_or(|group| group.count == 0));
-        let is_earlier =
-            member.job.create_index == scope.job.create_index && member.job.version < scope.job.version;
-        scope
-            .snapshot
-            .job_version(&scope.eval.job, member.job.version)
-            .filter(|_| !scope.batch && is_earlier && !was_stopped)
     }
 
     fn start(&mut self, failed: Option<Arc<Alloc>>) {

@@ -17,6 +17,7 @@ use super::reschedule::is_held_back;
 use super::rollout::Step;
 use super::scope::Scope;
 use super::taint::{Taint, taint};
+use crate::growth::is_earlier;
 
 /// The sources of the allocations to place.
 pub(super) struct PlacementSources<'a> {
@@ -229,4 +230,13 @@ pub(crate) fn departed<'a>(state: &'a State, job: &Job, group: &str) -> BTreeMap
 fn older_version<'a>(scope: &Scope<'a>, alloc: &Alloc) -> Option<&'a Arc<Job>> {
     let is_older = alloc.job.create_index == scope.job.create_index && alloc.job.version < scope.job.version;
     scope.snapshot.job_version(&scope.eval.job, alloc.job.version).filter(|_| is_older)
+}
+
+/// Returns the earlier version of `job` that an allocation had, unless its group was stopped since.
+pub(crate) fn version_to_resume<'a>(state: &'a State, job: &Job, alloc: &Alloc) -> Option<&'a Arc<Job>> {
+    let key = job.key();
+    let mut later = state.job_versions(&key).filter(|later| later.version > alloc.job.version);
+    let was_stopped =
+        later.any(|later| later.stop || later.group(&alloc.group).is_none_or(|group| group.count == 0));
+    state.job_version(&key, alloc.job.version).filter(|_| is_earlier(job, alloc) && !was_stopped)
 }
