@@ -1,5 +1,5 @@
-//! The quota that services have had and will need again: for instances with data or in gangs that are down, for the next steps of a
-//! rollout, or if `auto_revert` restores a larger version.
+//! The quota that services have had and will need again: for failed instances, for those with data or in gangs that are down,
+//! for the next steps of a rollout, or if `auto_revert` restores a larger version.
 //!
 //! It follows from the state alone, since the entry that frees it also wakes the jobs that wait. It expires like a hold.
 
@@ -13,7 +13,7 @@ use state::tables::counts_for_quota;
 
 use crate::growth::{holders, is_larger};
 use crate::quota::KeptQuota;
-use crate::reconcile::current_revert_target;
+use crate::reconcile::{current_revert_target, fallback_version};
 
 /// Returns what is kept of the quotas for which `is_meant` holds, in its [order](KeptQuota::order).
 pub fn kept_quota(state: &State, is_meant: impl Fn(&str) -> bool) -> Vec<KeptQuota> {
@@ -45,7 +45,8 @@ fn kept_for(state: &State, job: &Job, quota: &Quota) -> Vec<KeptQuota> {
         let amounts = last.task_group().map_or_default(|group| beyond_use(last, group));
         if quota.exceeded(&taken, &amounts).is_empty() {
             taken.add(&amounts);
-            all.push(kept(Some((Name::clone(&last.group), last.index)), amounts, is_larger(job, last)));
+            let will_grow = is_larger(job, last) && fallback_version(state, job, last).is_none();
+            all.push(kept(Some((Name::clone(&last.group), last.index)), amounts, will_grow));
         } else if let Some(gang) = job.gang_of(&last.group) {
             crowded_gangs.extend(gang.groups.iter().map(|group| group.name.as_str()));
         }
@@ -57,6 +58,8 @@ fn kept_for(state: &State, job: &Job, quota: &Quota) -> Vec<KeptQuota> {
         if quota.exceeded(&taken, &amounts).is_empty() {
             all.push(kept(None, amounts, false));
         }
+    } else {
+        all.push(kept(None, lacking_for_reschedules(state, job, quota, &taken), false));
     }
     all.sort_by(|one, other| one.order().cmp(&other.order()));
     all
@@ -79,6 +82,18 @@ fn returning<'a>(state: &'a State, job: &Job) -> Vec<&'a Arc<Alloc>> {
     let mut down = state.down_instances(job);
     down.retain(|last| is_recent(state, last.modify_time) && has_volumes(last));
     down
+}
+
+/// Returns what a service's other failed instances had, as far as its job and the quota have room for them beside what it has `taken`.
+fn lacking_for_reschedules(state: &State, job: &Job, quota: &Quota, taken: &QuotaUse) -> QuotaUse {
+    let mut total = taken.clone();
+    let failed = state.failed_instances(job).filter(|last| is_recent(state, last.modify_time));
+    for amounts in failed.filter_map(|last| last.task_group()).map(QuotaUse::of) {
+        if quota.exceeded(&total, &amounts).is_empty() {
+            total.add(&amounts);
+        }
+    }
+    total.least(&QuotaUse::of_job(job)).without(taken)
 }
 
 /// Returns what a service needs beyond its use to finish its rollout or to revert it; none if no rollout is under way.

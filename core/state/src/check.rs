@@ -12,7 +12,9 @@ use model::{Alloc, DeploymentId, Job, JobKey, Name, RootKeyState};
 use crate::State;
 use crate::alloc_index::AllocIndex;
 use crate::columns::NodeColumns;
-use crate::tables::{JobLinks, JobSummary, Orders, fails_in, is_interrupted, is_unproven, may_be_down};
+use crate::tables::{
+    JobLinks, JobSummary, Orders, awaits_reschedule, fails_in, is_interrupted, is_unproven, may_be_down,
+};
 
 /// Violations reported at most.
 const MAX_VIOLATIONS: usize = 100;
@@ -86,6 +88,9 @@ impl State {
             "maybe_down",
             "index differs from the allocations",
         );
+        let failed = self.allocs().filter(|alloc| awaits_reschedule(alloc)).map(|alloc| &alloc.id);
+        let indexed: BTreeSet<_> = self.awaiting_reschedule.values().flatten().collect();
+        found.require(failed.eq(indexed), "awaiting_reschedule", "index differs from the allocations");
         let unproven = self.jobs.iter().filter(|(_, job)| is_unproven(job)).map(|(key, _)| key);
         found.require(unproven.eq(&self.unproven), "unproven", "index differs from the jobs");
         let count = self.allocs.len();

@@ -85,6 +85,8 @@ pub struct State {
     pub(crate) interrupted: Interrupted,
     /// The number of each job's allocations that [`may_be_down`](crate::tables::may_be_down).
     pub(crate) maybe_down: OrdMap<JobKey, usize>,
+    /// The allocations of each job that [await a reschedule](crate::tables::awaits_reschedule).
+    pub(crate) awaiting_reschedule: OrdMap<JobKey, OrdSet<AllocId>>,
     /// The jobs whose current version [`is_unproven`](crate::tables::is_unproven).
     pub(crate) unproven: OrdSet<JobKey>,
     pub(crate) deployments: OrdMap<DeploymentId, Arc<Deployment>>,
@@ -198,6 +200,7 @@ impl State {
             holding_evals: OrdSet::new(),
             interrupted: Interrupted::new(),
             maybe_down: OrdMap::new(),
+            awaiting_reschedule: OrdMap::new(),
             unproven: OrdSet::new(),
             allocs: OrdMap::new(),
             allocs_by_node: AllocIndex::default(),

@@ -15,20 +15,20 @@ use crate::servers::register;
 use crate::twins::Twins;
 
 /// The memory of one allocation of the testkit.
-const UNIT_MB: i64 = 256;
+pub(crate) const UNIT_MB: i64 = 256;
 
 /// Has each allocation of the first group count as so many units.
-fn weighing(mut job: Job, units: i64) -> Job {
+pub(crate) fn weighing(mut job: Job, units: i64) -> Job {
     job.task_groups[0].tasks[0].resources.as_mut().expect("set by the testkit").memory_mb = units * UNIT_MB;
     job
 }
 
-fn db(units: i64) -> Job {
+pub(crate) fn db(units: i64) -> Job {
     weighing(database((1, 100)), units)
 }
 
 /// Runs a job within a quota of four units.
-fn within_quota(job: Job) -> Twins {
+pub(crate) fn within_quota(job: Job) -> Twins {
     let (mut twins, _) = start(job);
     allow(&mut twins.cluster, 4 * UNIT_MB);
     hold(&mut twins.cluster, "team");
@@ -40,7 +40,7 @@ fn add_backlog(twins: &mut Twins) {
     register(&mut twins.cluster, cpu_only("rival", 8), 9_000);
 }
 
-fn crash(twins: &mut Twins, group: &str) {
+pub(crate) fn crash(twins: &mut Twins, group: &str) {
     let alloc = twins.live().into_iter().find(|alloc| &*alloc.group == group);
     twins.end(&alloc.expect("it runs"), true);
     idle(twins);
@@ -255,24 +255,6 @@ fn a_service_shrinks_into_a_quota_that_was_lowered() {
 }
 
 #[test]
-fn an_instance_returns_with_the_stable_version_while_the_new_one_lacks_quota() {
-    let leaves: [fn(&mut Twins); 2] = [|twins| twins.drain(node_id(1), true), |twins| crash(twins, "db")];
-    for leave in leaves {
-        let mut twins = within_quota(weighing(database((2, 100)), 2));
-        play(&mut twins, &BOTH, 20);
-        submit(&mut twins, weighing(database((2, 100)), 3));
-        idle(&mut twins);
-        leave(&mut twins);
-        play(&mut twins, &BOTH, 120);
-        assert_eq!(Vec::from_iter(twins.live().iter().map(|alloc| alloc.job.version)), [0, 0]);
-
-        allow(&mut twins.cluster, 6 * UNIT_MB);
-        play(&mut twins, &BOTH, 120);
-        assert_eq!(last_deployment(&twins), (1, DeploymentStatus::Successful));
-    }
-}
-
-#[test]
 fn a_gang_without_data_gives_it_up_when_its_deployment_has_failed() {
     let mut twins = within_quota(as_gang(sized("app", (1, 100))));
     add_backlog(&mut twins);
@@ -431,33 +413,16 @@ fn a_revert_to_an_older_stable_version_passes_a_lowered_quota() {
 }
 
 #[test]
-fn the_stable_version_returns_also_when_it_finds_a_node_only_later() {
-    for job in [database((2, 100)), sized("app", (2, 100)), as_gang(database((2, 100)))] {
-        let mut twins = within_quota(weighing(job.clone(), 2));
-        play(&mut twins, &BOTH, 20);
-        submit(&mut twins, weighing(job, 5));
-        idle(&mut twins);
-        BOTH.into_iter().for_each(|number| twins.drain(node_id(number), true));
-        play(&mut twins, &BOTH, 120);
-        twins.live().iter().for_each(|alloc| twins.end(alloc, true));
-        play(&mut twins, &BOTH, 120);
-        assert_eq!(twins.live().len(), 0);
+fn a_failed_instance_without_data_keeps_it_until_it_is_rescheduled() {
+    let mut twins = within_quota(sized("app", (4, 100)));
+    play(&mut twins, &BOTH, 20);
+    add_backlog(&mut twins);
+    twins.live().iter().for_each(|alloc| twins.end(alloc, true));
+    play(&mut twins, &BOTH, 100);
+    assert_eq!((twins.live().len(), rivals(&twins)), (4, 0));
 
-        twins.drain(node_id(2), false);
-        play(&mut twins, &BOTH, 120);
-        let versions = Vec::from_iter(twins.live().iter().map(|alloc| alloc.job.version));
-        assert_eq!(versions, [0, 0], "{}", twins.cluster.show("app"));
-    }
-}
-
-#[test]
-fn the_stable_version_does_not_return_after_a_stop() {
-    let mut twins = within_quota(db(3));
-    BOTH.into_iter().for_each(|number| twins.drain(node_id(number), true));
-    play(&mut twins, &BOTH, 60);
-    twins.stop();
-    twins.drain(node_id(1), false);
-    submit(&mut twins, db(5));
-    play(&mut twins, &BOTH, 60);
-    assert_eq!(twins.live().len(), 0);
+    twins.live().iter().for_each(|alloc| twins.end(alloc, true));
+    submit(&mut twins, sized("app", (1, 100)));
+    play(&mut twins, &BOTH, 100);
+    assert_eq!(rivals(&twins), 3);
 }

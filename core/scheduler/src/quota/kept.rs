@@ -10,10 +10,10 @@ pub struct KeptQuota {
     /// The name of the quota.
     pub quota: Name,
     pub(crate) job: JobKey,
-    /// The group and index of the instance that will start again. None for a rollout or a revert, whose part any of the job's groups may use.
+    /// The group and index of the instance that will start again. None for the part that any of the job's groups may use.
     pub(crate) instance: Option<(Name, u32)>,
     pub(crate) amounts: QuotaUse,
-    /// Whether the instance will need more than that. Two such would keep each other out, so neither binds the other.
+    /// Whether the instance cannot start without more than that. Two such would keep each other out, so neither binds the other.
     pub(crate) will_grow: bool,
 }
 

@@ -37,7 +37,7 @@ pub(crate) use gang_run::GangRun;
 pub(crate) use group::reconcile_group;
 pub(crate) use held::{reconcile_held, reconcile_held_gang};
 pub(crate) use outcome::{GangStart, GroupOutcome, PendingPlacement, Stop};
-pub(crate) use place::{departed, version_to_resume};
+pub(crate) use place::{departed, fallback_version, version_to_resume};
 pub(crate) use scope::Scope;
 pub(crate) use sticky::{UnclaimedDisks, await_silent_nodes};
 pub(crate) use taint::{Taint, has_started, is_given_up, present_lost_after, taint};

@@ -5,9 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use model::{
-    Alloc, ClientStatus, DeploymentStatus, DesiredStatus, Job, StopReason, TaskGroup, needs_replacement,
+    Alloc, ClientStatus, DeploymentStatus, DesiredStatus, Job, JobKind, StopReason, TaskGroup, Timestamp,
+    needs_replacement,
 };
 use state::State;
+use state::reschedule::ended_at;
 use state::storage::unclaimed_disks;
 
 use super::disconnect::{has_heir, was_away};
@@ -239,4 +241,13 @@ pub(crate) fn version_to_resume<'a>(state: &'a State, job: &Job, alloc: &Alloc) 
     let was_stopped =
         later.any(|later| later.stop || later.group(&alloc.group).is_none_or(|group| group.count == 0));
     state.job_version(&key, alloc.job.version).filter(|_| is_earlier(job, alloc) && !was_stopped)
+}
+
+/// Returns the version with which an instance of a service comes back while `job` does not fit. A version that came after its failure
+/// may be the repair, and is waited for, except by a gang.
+pub(crate) fn fallback_version<'a>(state: &'a State, job: &Job, last: &Alloc) -> Option<&'a Arc<Job>> {
+    let awaits_repair =
+        last.client == ClientStatus::Failed && ended_at(last) <= Timestamp(job.submit_time.unwrap_or(0));
+    let earlier = version_to_resume(state, job, last).filter(|_| job.kind() == JobKind::Service);
+    earlier.filter(|earlier| job.gang_of(&last.group).is_some() || (earlier.stable && !awaits_repair))
 }

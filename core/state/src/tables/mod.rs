@@ -61,5 +61,5 @@ pub use rolling_restart::{RestartStatus, RollingRestart};
 pub(crate) use service::NameKey;
 pub use service::RegistryMark;
 pub use summary::JobSummary;
-pub(crate) use unsettled::{is_unproven, may_be_down};
+pub(crate) use unsettled::{awaits_reschedule, is_unproven, may_be_down};
 pub(crate) use versions::Versions;

@@ -1,4 +1,4 @@
-//! Services that may need more than they use: an instance with data or of a gang is down, or a new version has yet to prove itself.
+//! Services that may need more than they use: an instance is down, or a new version has yet to prove itself.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -14,6 +14,16 @@ pub(crate) fn may_be_down(alloc: &Alloc) -> bool {
     alloc.job.kind() == JobKind::Service
         && may_be_unclaimed(alloc)
         && (alloc.gang().is_some() || alloc.task_group().is_some_and(TaskGroup::may_have_home))
+}
+
+/// Whether any other allocation of a service has failed, and is to be rescheduled.
+pub(crate) fn awaits_reschedule(alloc: &Alloc) -> bool {
+    (alloc.client, alloc.desired) == (ClientStatus::Failed, DesiredStatus::Run)
+        && alloc.next.is_none()
+        && alloc.job.kind() == JobKind::Service
+        && !alloc.is_canary()
+        && !may_be_down(alloc)
+        && will_be_rescheduled(alloc)
 }
 
 /// Whether a job is a service in a later version whose deployment has not succeeded.
@@ -35,7 +45,7 @@ pub(super) fn has_failed_for_good(alloc: &Alloc) -> bool {
 impl State {
     /// Returns the services of which such an instance may be down, or whose version is unproven. Some come twice.
     pub fn unsettled_services(&self) -> impl Iterator<Item = &JobKey> {
-        self.maybe_down.keys().chain(&self.unproven)
+        self.maybe_down.keys().chain(self.awaiting_reschedule.keys()).chain(&self.unproven)
     }
 
     /// Returns the last allocations of a service's instances with data or in gangs that are down, and will start again.
@@ -58,10 +68,7 @@ impl State {
         let mut down = unclaimed_disks(job, with_data);
         // One with data keeps its share for the version that will repair it.
         let is_held_back = |alloc: &Alloc| {
-            let own = self.deployment(alloc.deployment).filter(|own| own.job_version == job.version);
-            own.is_some_and(|own| is_held_back_by(own, alloc))
-                && alloc.client == ClientStatus::Failed
-                && !alloc.task_group().is_some_and(TaskGroup::may_have_home)
+            self.is_held_back(job, alloc) && !alloc.task_group().is_some_and(TaskGroup::may_have_home)
         };
         let is_over = |alloc: &Alloc| has_failed_for_good(alloc) || is_held_back(alloc);
         let gang_of =
@@ -74,8 +81,31 @@ impl State {
         down
     }
 
-    /// Keeps the index when an allocation is stored, replaced or forgotten.
+    /// Returns the failed allocations of a service's other instances that will start again.
+    pub fn failed_instances<'a>(&'a self, job: &'a Job) -> impl Iterator<Item = &'a Arc<Alloc>> {
+        let ids = self.awaiting_reschedule.get(&job.key()).into_iter().flatten();
+        ids.filter_map(|id| self.alloc(*id))
+            .filter(|alloc| alloc.job.is_version_of(job) && !self.is_held_back(job, alloc))
+    }
+
+    fn is_held_back(&self, job: &Job, alloc: &Alloc) -> bool {
+        let own = self.deployment(alloc.deployment).filter(|own| own.job_version == job.version);
+        alloc.client == ClientStatus::Failed && own.is_some_and(|own| is_held_back_by(own, alloc))
+    }
+
+    /// Keeps the indexes when an allocation is stored, replaced or forgotten.
     pub(super) fn follow_downtime(&mut self, old: Option<&Alloc>, new: Option<&Alloc>) {
+        match [old, new].map(|alloc| alloc.filter(|alloc| awaits_reschedule(alloc))) {
+            [None, Some(alloc)] => {
+                self.awaiting_reschedule.entry(self.key_of(&alloc.job)).or_default().insert(alloc.id);
+            }
+            [Some(alloc), None] => {
+                let key = self.key_of(&alloc.job);
+                let rest = self.awaiting_reschedule.remove(&key).map(|ids| ids.without(&alloc.id));
+                self.awaiting_reschedule.extend(rest.filter(|ids| !ids.is_empty()).map(|ids| (key, ids)));
+            }
+            [None, None] | [Some(_), Some(_)] => {}
+        }
         match [old, new].map(|alloc| alloc.filter(|alloc| may_be_down(alloc))) {
             [None, Some(alloc)] => *self.maybe_down.entry(self.key_of(&alloc.job)).or_default() += 1,
             [Some(alloc), None] => {
