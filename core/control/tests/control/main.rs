@@ -25,6 +25,7 @@ mod events;
 mod evicted_disks;
 mod failures;
 mod fair_shares;
+mod fall_backs;
 mod farm;
 mod full_nodes;
 mod gang_recovery;

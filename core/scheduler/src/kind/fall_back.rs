@@ -2,13 +2,12 @@
 
 use std::sync::Arc;
 
-use model::{Alloc, ClientStatus, JobKind, Timestamp};
-use state::reschedule::ended_at;
+use model::{Alloc, Job};
 
 use super::writer::{Writer, request};
-use crate::growth::is_earlier;
-use crate::place::Request;
-use crate::reconcile::{GroupOutcome, PendingPlacement, version_to_resume};
+use crate::growth::is_larger;
+use crate::place::{Placed, Request};
+use crate::reconcile::{GroupOutcome, PendingPlacement, fallback_version, version_to_resume};
 
 impl Writer<'_, '_> {
     /// Returns the same placement with the version of the instance's `previous` allocation, if that is stable and was not stopped.
@@ -17,32 +16,51 @@ impl Writer<'_, '_> {
         Some(PendingPlacement { job: Arc::clone(job), ..place.clone() })
     }
 
-    /// Places an instance like that if its update lacks quota, and returns whether it did. The update stays queued.
-    pub(super) fn return_until_quota(
+    /// Places an instance like that if its update lacks quota, or is larger and lacks room. Returns whether it did. The update stays
+    /// queued.
+    pub(super) fn return_until_it_fits(
         &mut self,
         outcome: &GroupOutcome,
         place: &PendingPlacement,
         previous: &Alloc,
     ) -> bool {
-        // A version that came after the failure may be its repair.
-        let awaits_repair = previous.client == ClientStatus::Failed
-            && ended_at(previous) <= Timestamp(place.job.submit_time.unwrap_or(0));
-        let is_outdated = place.job.kind() == JobKind::Service && is_earlier(&place.job, previous);
-        if self.yields || place.canary || !is_outdated || awaits_repair || !self.lacks_quota(outcome, place) {
+        let version = fallback_version(self.snapshot, &place.job, previous);
+        let Some(job) = version.filter(|_| !self.yields && !place.canary) else { return false };
+        let Some(at) = job.group_position(&outcome.group) else { return false };
+        let lacks_room =
+            self.builder.failed.get(&outcome.group).is_some_and(|metric| metric.pass.obstacle.is_none())
+                && is_larger(&place.job, previous);
+        if !lacks_room && !self.lacks_quota(outcome, place) {
             return false;
         }
 
-        let Some(as_before) = self.as_stable(place, previous) else { return false };
-        let Some(at) = as_before.job.group_position(&outcome.group) else { return false };
-        let mut request = request(self.snapshot, &as_before.job, at, &as_before);
-        let placed = self.placer.place_at_home(&as_before.job, at, &mut request);
-        let Some(placed) = placed.or_else(|| self.placer.try_place(&as_before.job, at, &mut request)) else {
-            self.builder
-                .await_nodes_too(&outcome.group, || self.placer.obstructed(&as_before.job, at, &request));
+        let as_before = PendingPlacement { job: Arc::clone(job), ..place.clone() };
+        let mut request = request(self.snapshot, job, at, &as_before);
+        let placed = self.placer.place_at_home(job, at, &mut request);
+        let Some(placed) = placed.or_else(|| self.place_elsewhere(job, at, &mut request)) else {
             return false;
         };
         self.record(outcome, &as_before, placed);
         true
+    }
+
+    fn place_elsewhere(&mut self, job: &Arc<Job>, at: usize, request: &mut Request) -> Option<Placed> {
+        let group = &job.task_groups[at];
+        if let Some(metric) = self.placer.wait_for_ending_work(job, at, request) {
+            self.builder.await_nodes_too(&group.name, || metric);
+            return None;
+        }
+        // One that waits for its own node does not speak for the next.
+        if !group.may_have_home() && self.has_given_up(job, at) {
+            return None;
+        }
+
+        let placed = self.placer.try_place(job, at, request);
+        if placed.is_none() {
+            *self.failures.entry((job.version, at)).or_default() += 1;
+            self.builder.await_nodes_too(&group.name, || self.placer.obstructed(job, at, request));
+        }
+        placed
     }
 
     fn lacks_quota(&self, outcome: &GroupOutcome, place: &PendingPlacement) -> bool {

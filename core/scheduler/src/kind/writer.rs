@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use model::{
-    Alloc, AllocMetric, ClientStatus, DeploymentId, DesiredStatus, InPlaceUpdate, Job, NodeId, Obstacle,
-    PlacementRare, RescheduleTracker, StopReason, TaskGroup,
+    Alloc, AllocMetric, ClientStatus, DeploymentId, DesiredStatus, InPlaceUpdate, Job, JobKind, NodeId,
+    Obstacle, PlacementRare, RescheduleTracker, StopReason, TaskGroup,
 };
 use state::reschedule::next_tracker;
 use state::{Snapshot, State};
@@ -222,14 +222,14 @@ impl<'a> Writer<'_, 'a> {
         // An instance whose move found no room at first has no predecessor.
         let (snapshot, job) = (self.snapshot, self.job);
         let departed = LazyCell::new(|| departed(snapshot, job, &outcome.group));
-        let may_fall_back = snapshot.quota_of(&job.namespace).is_some();
+        let may_fall_back = job.kind() == JobKind::Service && job.version > 0;
         for place in placements {
             if self.place_one(outcome, place, &mut surplus) {
                 continue;
             }
             let last = || place.previous.as_ref().or_else(|| departed.get(&place.index).copied());
             let has_returned =
-                may_fall_back && last().is_some_and(|last| self.return_until_quota(outcome, place, last));
+                may_fall_back && last().is_some_and(|last| self.return_until_it_fits(outcome, place, last));
             if let Some(previous) = place.previous.as_ref().filter(|_| place.reschedule && !has_returned) {
                 self.builder.reschedule_failed(previous);
             }
@@ -246,7 +246,7 @@ impl<'a> Writer<'_, 'a> {
         }
     }
 
-    fn has_given_up(&self, job: &Job, group: usize) -> bool {
+    pub(super) fn has_given_up(&self, job: &Job, group: usize) -> bool {
         self.failures.get(&(job.version, group)).is_some_and(|failures| {
             *failures >= MAX_FAILURES || self.yields || !self.placer.per_alloc(job, group)
         })

@@ -150,7 +150,8 @@ impl<'a> Reconciler<'a> {
         }
     }
 
-    /// Has a service that is down go back to the version that ran last, for as long as the current one does not fit.
+    /// Has a service that is down go back to the version that ran last, for as long as the current one does not fit. A stable version also
+    /// comes back while the deployment is paused or has failed.
     fn prepare_fallback(&mut self, followups: &mut Followups<'_>) {
         let scope = self.scope;
         let Some(last) = self.allocs.iter().max_by_key(|alloc| alloc.create_index) else { return };
@@ -164,10 +165,22 @@ impl<'a> Reconciler<'a> {
         let allocs: Vec<_> =
             self.allocs.iter().copied().filter(|alloc| gang.contains(&alloc.group)).cloned().collect();
         let earlier = Scope { job, held: true, deployment: None, ..scope.clone() };
+        let is_halted = job.stable && (scope.paused() || scope.failed());
+        if is_halted {
+            for outcome in &mut self.outcomes {
+                (outcome.gang, outcome.desired.place, outcome.desired.destructive_update) = (None, 0, 0);
+            }
+        }
         for outcome in reconcile_gang(&earlier, gang, &allocs, followups, &mut |_, _| true) {
-            self.outcome_of(&outcome.group).notes.extend(outcome.notes);
-            if let Some((start, fallback)) = self.outcomes[0].gang.as_mut().zip(outcome.gang) {
-                start.fallback = Some(fallback);
+            let own = self.outcome_of(&outcome.group);
+            own.notes.extend(outcome.notes);
+            if is_halted {
+                own.desired.place = outcome.desired.place;
+            }
+            match (&mut self.outcomes[0].gang, outcome.gang) {
+                (Some(start), Some(fallback)) => start.fallback = Some(fallback),
+                (start, Some(stable)) => *start = Some(stable),
+                (_, None) => {}
             }
         }
     }
