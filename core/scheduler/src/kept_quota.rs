@@ -53,14 +53,15 @@ fn kept_for(state: &State, job: &Job, quota: &Quota) -> Vec<KeptQuota> {
     }
     all.retain(|kept| kept.instance.as_ref().is_none_or(|(group, _)| !crowded_gangs.contains(&**group)));
 
-    if let Some(mut amounts) = lacking_for_rollout(state, job, &used) {
-        all.iter().for_each(|restart| amounts.remove(&restart.amounts));
-        if quota.exceeded(&taken, &amounts).is_empty() {
-            all.push(kept(None, amounts, false));
+    let mut amounts = lacking_for_reschedules(state, job, quota, &taken);
+    if let Some(mut for_rollout) = lacking_for_rollout(state, job, &used) {
+        all.iter().for_each(|restart| for_rollout.remove(&restart.amounts));
+        for_rollout.add(&amounts.without(&for_rollout));
+        if quota.exceeded(&taken, &for_rollout).is_empty() {
+            amounts = for_rollout;
         }
-    } else {
-        all.push(kept(None, lacking_for_reschedules(state, job, quota, &taken), false));
     }
+    all.push(kept(None, amounts, false));
     all.sort_by(|one, other| one.order().cmp(&other.order()));
     all
 }
@@ -84,7 +85,7 @@ fn returning<'a>(state: &'a State, job: &Job) -> Vec<&'a Arc<Alloc>> {
     down
 }
 
-/// Returns what a service's other failed instances had, as far as its job and the quota have room for them beside what it has `taken`.
+/// Returns what a service's other failed instances had, as far as the quota has room for them beside what it has `taken`.
 fn lacking_for_reschedules(state: &State, job: &Job, quota: &Quota, taken: &QuotaUse) -> QuotaUse {
     let mut total = taken.clone();
     let failed = state.failed_instances(job).filter(|last| is_recent(state, last.modify_time));
@@ -93,7 +94,7 @@ fn lacking_for_reschedules(state: &State, job: &Job, quota: &Quota, taken: &Quot
             total.add(&amounts);
         }
     }
-    total.least(&QuotaUse::of_job(job)).without(taken)
+    total.without(taken)
 }
 
 /// Returns what a service needs beyond its use to finish its rollout or to revert it; none if no rollout is under way.

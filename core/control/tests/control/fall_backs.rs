@@ -119,3 +119,20 @@ fn a_gang_does_not_restart_with_a_version_that_is_halted() {
         assert_eq!(versions(&twins), [0, 0]);
     }
 }
+
+#[test]
+fn a_version_does_not_return_once_a_later_one_is_stable() {
+    let (mut twins, old) = start(sized("app", (2, 100)));
+    play(&mut twins, &BOTH, 20);
+    twins.drain(node_id(2), true);
+    twins.drain(old[0].node, true);
+    play(&mut twins, &BOTH, 400);
+    submit(&mut twins, sized("app", (1, 3_000)));
+    twins.drain(node_id(2), false);
+    play(&mut twins, &BOTH, 60);
+    assert_eq!(last_deployment(&twins), (1, DeploymentStatus::Successful));
+
+    submit(&mut twins, sized("app", (2, 3_000)));
+    play(&mut twins, &BOTH, 60);
+    assert_eq!(versions(&twins), [2]);
+}

@@ -426,3 +426,16 @@ fn a_failed_instance_without_data_keeps_it_until_it_is_rescheduled() {
     play(&mut twins, &BOTH, 100);
     assert_eq!(rivals(&twins), 3);
 }
+
+#[test]
+fn a_failed_instance_keeps_it_beside_a_canary() {
+    let mut twins = within_quota(sized("app", (3, 100)));
+    play(&mut twins, &BOTH, 20);
+    let old = twins.live();
+    update(&mut twins.job).canary = 1;
+    twins.edit();
+    add_backlog(&mut twins);
+    twins.end(&old[0], true);
+    play(&mut twins, &BOTH, 100);
+    assert_eq!((twins.live().len(), rivals(&twins)), (4, 0));
+}

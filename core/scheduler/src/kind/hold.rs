@@ -3,15 +3,18 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use model::{ClientStatus, EvalStatus, HeldRoom, Hold, Nanos, Plan, QueueRole};
+use model::{ClientStatus, EvalStatus, HeldRoom, Hold, Job, Nanos, Plan, QueueRole};
 
 use super::writer::gang_request;
 use crate::cluster::Cluster;
 use crate::gang::{GangRequest, Member};
+use crate::growth::is_larger;
 use crate::hold_plan::plan_hold;
 use crate::place::{Placer, Request};
 use crate::plan_builder::PlanBuilder;
-use crate::reconcile::{Followups, GangRun, GroupOutcome, PendingPlacement, Scope};
+use crate::reconcile::{
+    Followups, GangRun, GroupOutcome, PendingPlacement, Scope, departed, fallback_version,
+};
 
 /// Most allocations of a batch job that room is held for, unless they are a gang. The others follow as those start.
 const MAX_BATCH_ALLOCS: usize = 32;
@@ -141,10 +144,10 @@ pub(super) fn wanted<'a>(
     let waiting = outcomes
         .iter()
         .filter(move |outcome| outcome.gang.is_some() || builder.failed.contains_key(&outcome.group));
-    waiting.take(MAX_REQUESTS).filter_map(move |outcome| missing(scope, outcome))
+    waiting.take(MAX_REQUESTS).filter_map(move |outcome| missing(scope, &builder.plan, outcome))
 }
 
-fn missing<'a>(scope: &Scope<'a>, outcome: &'a GroupOutcome) -> Option<GangRequest<'a>> {
+fn missing<'a>(scope: &Scope<'a>, plan: &Plan, outcome: &'a GroupOutcome) -> Option<GangRequest<'a>> {
     if let Some(start) = &outcome.gang {
         // A service that is down needs room for the version that is known to fit.
         let mut gang = gang_request(scope.snapshot, start.fallback.as_ref().unwrap_or(start));
@@ -152,9 +155,9 @@ fn missing<'a>(scope: &Scope<'a>, outcome: &'a GroupOutcome) -> Option<GangReque
         return Some(gang);
     }
 
-    let Some(PendingPlacement { job, .. }) = outcome.place.first() else {
-        return next_update(scope, outcome);
-    };
+    let Some(first) = outcome.place.first() else { return next_update(scope, outcome) };
+    let is_down = || plan.placements.iter().all(|run| run.group != outcome.group);
+    let job = smaller_version(scope, outcome, first).filter(|_| is_down()).unwrap_or(&first.job);
     let group = job.group_position(&outcome.group)?;
     let most = if scope.batch { MAX_BATCH_ALLOCS } else { usize::MAX };
     let member = |index| Member { group, request: Request { index, ..Request::default() } };
@@ -163,6 +166,20 @@ fn missing<'a>(scope: &Scope<'a>, outcome: &'a GroupOutcome) -> Option<GangReque
     // Batch work can run one allocation after another, whereas a service needs room for all.
     let required = if scope.batch { 1 } else { members.len() };
     Some(GangRequest { job, members, required, replaced: Vec::new(), beside: None })
+}
+
+/// Returns the version that an instance falls back to, if it needs less.
+fn smaller_version<'a>(
+    scope: &Scope<'a>,
+    outcome: &GroupOutcome,
+    place: &PendingPlacement,
+) -> Option<&'a Arc<Job>> {
+    if scope.batch || place.canary || place.job.version == 0 {
+        return None;
+    }
+    let left = || departed(scope.snapshot, scope.job, &outcome.group).remove(&place.index);
+    let last = place.previous.as_ref().or_else(left).filter(|last| is_larger(&place.job, last))?;
+    fallback_version(scope.snapshot, &place.job, last)
 }
 
 /// Returns the next replacement in the rollout of a service. It counts on the room of its predecessor.

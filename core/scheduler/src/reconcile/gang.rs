@@ -165,7 +165,9 @@ impl<'a> Reconciler<'a> {
         let allocs: Vec<_> =
             self.allocs.iter().copied().filter(|alloc| gang.contains(&alloc.group)).cloned().collect();
         let earlier = Scope { job, held: true, deployment: None, ..scope.clone() };
-        let is_halted = job.stable && (scope.paused() || scope.failed());
+        // Groups that only the current version adds to the gang would stay down.
+        let is_whole = gang.groups.len() == self.gang.groups.len();
+        let is_halted = job.stable && is_whole && (scope.paused() || scope.failed());
         if is_halted {
             for outcome in &mut self.outcomes {
                 (outcome.gang, outcome.desired.place, outcome.desired.destructive_update) = (None, 0, 0);

@@ -249,5 +249,12 @@ pub(crate) fn fallback_version<'a>(state: &'a State, job: &Job, last: &Alloc) ->
     let awaits_repair =
         last.client == ClientStatus::Failed && ended_at(last) <= Timestamp(job.submit_time.unwrap_or(0));
     let earlier = version_to_resume(state, job, last).filter(|_| job.kind() == JobKind::Service);
-    earlier.filter(|earlier| job.gang_of(&last.group).is_some() || (earlier.stable && !awaits_repair))
+    let is_last_stable = |earlier: &Job| {
+        !job.stable
+            && state
+                .last_stable(&job.key(), job.version)
+                .is_some_and(|stable| stable.version == earlier.version)
+    };
+    earlier
+        .filter(|earlier| job.gang_of(&last.group).is_some() || (is_last_stable(earlier) && !awaits_repair))
 }

@@ -84,8 +84,10 @@ impl State {
     /// Returns the failed allocations of a service's other instances that will start again.
     pub fn failed_instances<'a>(&'a self, job: &'a Job) -> impl Iterator<Item = &'a Arc<Alloc>> {
         let ids = self.awaiting_reschedule.get(&job.key()).into_iter().flatten();
-        ids.filter_map(|id| self.alloc(*id))
-            .filter(|alloc| alloc.job.is_version_of(job) && !self.is_held_back(job, alloc))
+        ids.filter_map(|id| self.alloc(*id)).filter(|alloc| {
+            let is_wanted = job.group(&alloc.group).is_some_and(|group| i64::from(alloc.index) < group.count);
+            is_wanted && alloc.job.is_version_of(job) && !self.is_held_back(job, alloc)
+        })
     }
 
     fn is_held_back(&self, job: &Job, alloc: &Alloc) -> bool {
