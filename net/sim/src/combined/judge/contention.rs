@@ -1,7 +1,7 @@
 //! Under contention, only far less important work is evicted, nothing starts in its room before it has ended, and no job takes quota
-//! that is held for one ahead, or the room or quota of a failed instance beside its disk (`help queue`).
+//! that is held for one ahead, the quota of a failed instance, or its room beside its disk (`help queue`).
 
-use model::{Alloc, AllocId, ClientStatus, DesiredStatus, Job, JobKind, TaskGroup};
+use model::{Alloc, AllocId, ClientStatus, DeploymentStatus, DesiredStatus, Job, JobKind, TaskGroup};
 use state::columns::Room;
 use state::{Change, Command, State};
 
@@ -84,6 +84,7 @@ pub(super) fn check_room_of_failed(commit: &Commit) -> Verdict {
     for passer in started.filter(|alloc| is_plain(alloc)) {
         let failed = before.allocs_on_node(passer.node).find(|alloc| {
             passer.job.priority - alloc.job.priority < GAP
+                && alloc.job.task_groups[0].has_fixed_disk()
                 && [before, after].iter().all(|state| awaits_reschedule(state, alloc.id))
         });
         let Some((failed, node)) = failed.zip(after.node(passer.node)) else { continue };
@@ -129,7 +130,7 @@ pub(super) fn check_quota_of_failed(commit: &Commit) -> Verdict {
     Ok(())
 }
 
-/// Whether an allocation is the last of a service's instance with a disk that cannot move, has failed, and is always rescheduled.
+/// Whether an allocation is the last of a service's instance with no data or a disk that cannot move, has failed, and is always rescheduled.
 fn awaits_reschedule(state: &State, id: AllocId) -> bool {
     let Some(alloc) = state.alloc(id).filter(|alloc| alloc.job.kind() == JobKind::Service) else {
         return false;
@@ -143,8 +144,14 @@ fn awaits_reschedule(state: &State, id: AllocId) -> bool {
             && other.index == alloc.index
             && (other.create_index > alloc.create_index || !other.is_terminal())
     };
+    let is_plain_instance = || {
+        !group.may_have_home()
+            && alloc.next.is_none()
+            && i64::from(alloc.index) < group.count
+            && state.deployment(alloc.deployment).is_none_or(|own| own.status != DeploymentStatus::Failed)
+    };
     (alloc.client, alloc.desired) == (ClientStatus::Failed, DesiredStatus::Run)
-        && group.has_fixed_disk()
+        && (group.has_fixed_disk() || is_plain_instance())
         && group.gang.is_none()
         && group.reschedule.as_ref().is_some_and(|policy| policy.unlimited)
         && !alloc.is_canary()

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use model::{Alloc, Job, JobKind, NodeId};
+use model::{Alloc, ClientStatus, Job, JobKind, NodeId};
 use state::State;
 
 use crate::combined::job_file::SHARED_VOLUME;
@@ -87,25 +87,28 @@ pub(super) fn is_within_quota(state: &State, job: &Job, indexes: &[u32]) -> bool
             <= QUOTA_MHZ.unsigned_abs()
 }
 
-/// Returns the quota of all other instances of services that have run and are down: with data, in a gang or in a deployment. System jobs pass that.
+/// Returns the quota of all other instances of services that have run and are down: failed, with data, in a gang or in a deployment.
+/// System jobs pass that.
 fn kept_from(state: &State, job: &Job, indexes: &[u32]) -> u64 {
-    let others = state.jobs().filter(|other| {
-        job.kind() != JobKind::System
-            && other.kind() == JobKind::Service
-            && !other.stop
-            && (other.task_groups[0].may_have_home()
-                || other.task_groups[0].gang.is_some()
-                || state.latest_deployment(&other.key()).is_some_and(|latest| latest.status.is_active()))
-    });
+    let others = state
+        .jobs()
+        .filter(|other| job.kind() != JobKind::System && other.kind() == JobKind::Service && !other.stop);
+    let keeps = |other: &Job, last: &Alloc| {
+        last.client == ClientStatus::Failed
+            || other.task_groups[0].may_have_home()
+            || other.task_groups[0].gang.is_some()
+            || state.latest_deployment(&other.key()).is_some_and(|latest| latest.status.is_active())
+    };
     let kept = others.flat_map(|other| {
         let is_asked =
             |index: i64| other.id == job.id && indexes.iter().any(|asked| i64::from(*asked) == index);
-        (0..other.task_groups[0].count).filter(move |index| !is_asked(*index)).filter_map(|index| {
+        (0..other.task_groups[0].count).filter(move |index| !is_asked(*index)).filter_map(move |index| {
             let key = other.key();
             let own: Vec<_> =
                 state.allocs_of_job(&key).filter(|alloc| i64::from(alloc.index) == index).collect();
             let last = own.iter().max_by_key(|alloc| alloc.create_index)?;
-            own.iter().all(|alloc| alloc.client_terminal()).then(|| all_cpu(&last.job))
+            (keeps(other, last) && own.iter().all(|alloc| alloc.client_terminal()))
+                .then(|| all_cpu(&last.job))
         })
     });
     kept.sum()
