@@ -3,12 +3,13 @@
 use model::{DeploymentStatus, Job};
 use testkit::node_id;
 
+use crate::farm::pinned;
 use crate::kept_quota::{UNIT_MB, crash, db, weighing, within_quota};
 use crate::quotas::allow;
 use crate::resizes::{set_paused, sized, submit};
 use crate::returns::{BOTH, last_deployment, play};
 use crate::reverts::{as_gang, cache, database, fail, idle, start};
-use crate::servers::register;
+use crate::servers::{register, stop};
 use crate::twins::Twins;
 
 fn versions(twins: &Twins) -> Vec<u64> {
@@ -135,4 +136,46 @@ fn a_version_does_not_return_once_a_later_one_is_stable() {
     submit(&mut twins, sized("app", (2, 3_000)));
     play(&mut twins, &BOTH, 60);
     assert_eq!(versions(&twins), [2]);
+}
+
+#[test]
+fn the_stable_version_returns_while_no_node_meets_the_new_constraints() {
+    for job in [database((1, 100)), sized("app", (1, 100))] {
+        let (mut twins, _) = start(job.clone());
+        play(&mut twins, &BOTH, 20);
+        submit(&mut twins, pinned(job, 9));
+        twins.drain(node_id(1), true);
+        play(&mut twins, &BOTH, 120);
+        assert_eq!(versions(&twins), [0]);
+    }
+}
+
+#[test]
+fn a_second_version_that_does_not_fit_keeps_no_instance_down() {
+    let (mut twins, _) = start(database((1, 1_000)));
+    submit(&mut twins, database((1, 9_000)));
+    idle(&mut twins);
+    crash(&mut twins, "db");
+    submit(&mut twins, database((1, 8_000)));
+    play(&mut twins, &BOTH, 120);
+    assert_eq!(versions(&twins), [0]);
+}
+
+#[test]
+fn the_stable_version_does_not_start_empty_while_the_new_one_waits_for_room_at_its_disk() {
+    let (mut twins, _) = start(database((1, 3_000)));
+    [2, 1].into_iter().for_each(|number| twins.drain(node_id(number), true));
+    play(&mut twins, &BOTH, 60);
+    for (id, mhz, eval) in [("stays", 2_000, 9_000), ("leaves", 1_500, 9_001)] {
+        register(&mut twins.cluster, Job { priority: 55, ..sized(id, (1, mhz)) }, eval);
+    }
+    twins.drain(node_id(1), false);
+    play(&mut twins, &BOTH, 20);
+
+    stop(&mut twins.cluster, "leaves", 9_002);
+    submit(&mut twins, database((1, 1_500)));
+    twins.drain(node_id(2), false);
+    play(&mut twins, &BOTH, 60);
+    let own = twins.cluster.state.allocs().filter(|alloc| alloc.job.id == "app");
+    assert_eq!(Vec::from_iter(own.map(|alloc| alloc.node)), [node_id(1); 2]);
 }

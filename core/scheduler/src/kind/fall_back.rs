@@ -5,7 +5,6 @@ use std::sync::Arc;
 use model::{Alloc, Job};
 
 use super::writer::{Writer, request};
-use crate::growth::is_larger;
 use crate::place::{Placed, Request};
 use crate::reconcile::{GroupOutcome, PendingPlacement, fallback_version, version_to_resume};
 
@@ -16,8 +15,7 @@ impl Writer<'_, '_> {
         Some(PendingPlacement { job: Arc::clone(job), ..place.clone() })
     }
 
-    /// Places an instance like that if its update lacks quota, or is larger and lacks room. Returns whether it did. The update stays
-    /// queued.
+    /// Places an instance like that if its update lacks quota or a node, and returns whether it did. The update stays queued.
     pub(super) fn return_until_it_fits(
         &mut self,
         outcome: &GroupOutcome,
@@ -27,21 +25,30 @@ impl Writer<'_, '_> {
         let version = fallback_version(self.snapshot, &place.job, previous);
         let Some(job) = version.filter(|_| !self.yields && !place.canary) else { return false };
         let Some(at) = job.group_position(&outcome.group) else { return false };
-        let lacks_room =
-            self.builder.failed.get(&outcome.group).is_some_and(|metric| metric.pass.obstacle.is_none())
-                && is_larger(&place.job, previous);
-        if !lacks_room && !self.lacks_quota(outcome, place) {
+        let failure = self.builder.failed.get(&outcome.group);
+        let lacks_node = failure.is_some_and(|metric| metric.pass.obstacle.is_none());
+        if !lacks_node && !self.lacks_quota(outcome, place) {
             return false;
         }
 
         let as_before = PendingPlacement { job: Arc::clone(job), ..place.clone() };
         let mut request = request(self.snapshot, job, at, &as_before);
-        let placed = self.placer.place_at_home(job, at, &mut request);
-        let Some(placed) = placed.or_else(|| self.place_elsewhere(job, at, &mut request)) else {
-            return false;
-        };
+        let placed = self.placer.place_at_home(job, at, &mut request).or_else(|| {
+            let may_leave = !self.waits_at_home(outcome, place);
+            may_leave.then(|| self.place_elsewhere(job, at, &mut request)).flatten()
+        });
+        let Some(placed) = placed else { return false };
         self.record(outcome, &as_before, placed);
         true
+    }
+
+    /// Whether the new version waits for room beside its data, which the stable one would leave behind.
+    fn waits_at_home(&mut self, outcome: &GroupOutcome, place: &PendingPlacement) -> bool {
+        let Some(at) = place.job.group_position(&outcome.group) else { return false };
+        let request = request(self.snapshot, &place.job, at, place);
+        !self.lacks_quota(outcome, place)
+            && (self.placer.awaits_home(&place.job, at, &request).is_some()
+                || self.placer.awaits_ending_work(&place.job, at, &request))
     }
 
     fn place_elsewhere(&mut self, job: &Arc<Job>, at: usize, request: &mut Request) -> Option<Placed> {

@@ -243,17 +243,17 @@ pub(crate) fn version_to_resume<'a>(state: &'a State, job: &Job, alloc: &Alloc) 
     state.job_version(&key, alloc.job.version).filter(|_| is_earlier(job, alloc) && !was_stopped)
 }
 
-/// Returns the version with which an instance of a service comes back while `job` does not fit. A version that came after its failure
-/// may be the repair, and is waited for, except by a gang.
+/// Returns the version with which an instance of a service comes back while `job` does not fit. If it failed before any later version came,
+/// that may be the repair, and is waited for, except by a gang.
 pub(crate) fn fallback_version<'a>(state: &'a State, job: &Job, last: &Alloc) -> Option<&'a Arc<Job>> {
+    let key = job.key();
+    let next = state.job_versions(&key).find(|later| later.version > last.job.version)?;
     let awaits_repair =
-        last.client == ClientStatus::Failed && ended_at(last) <= Timestamp(job.submit_time.unwrap_or(0));
+        last.client == ClientStatus::Failed && ended_at(last) <= Timestamp(next.submit_time.unwrap_or(0));
     let earlier = version_to_resume(state, job, last).filter(|_| job.kind() == JobKind::Service);
     let is_last_stable = |earlier: &Job| {
         !job.stable
-            && state
-                .last_stable(&job.key(), job.version)
-                .is_some_and(|stable| stable.version == earlier.version)
+            && state.last_stable(&key, job.version).is_some_and(|stable| stable.version == earlier.version)
     };
     earlier
         .filter(|earlier| job.gang_of(&last.group).is_some() || (is_last_stable(earlier) && !awaits_repair))
