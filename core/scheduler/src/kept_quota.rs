@@ -7,7 +7,7 @@ use std::cell::LazyCell;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use model::{Alloc, Job, Name, Quota, QuotaUse, TaskGroup, Timestamp};
+use model::{Alloc, Job, JobKey, Name, Quota, QuotaUse, TaskGroup, Timestamp};
 use state::State;
 use state::tables::counts_for_quota;
 
@@ -134,6 +134,14 @@ fn lacking_beside_data(state: &State, stable: &Job) -> QuotaUse {
 /// Returns what is kept of the quota of a namespace.
 pub(crate) fn kept_for_namespace(state: &State, namespace: &str) -> Vec<KeptQuota> {
     state.quota_of(namespace).map_or_default(|quota| kept_quota(state, |name| name == quota.spec.name))
+}
+
+/// Returns the sum of what is kept of a job's quota for other jobs.
+pub(crate) fn kept_for_others(state: &State, job: &JobKey) -> QuotaUse {
+    let mut sum = QuotaUse::default();
+    let kept = kept_for_namespace(state, &job.namespace);
+    kept.iter().filter(|kept| kept.job != *job).for_each(|kept| sum.add(&kept.amounts));
+    sum
 }
 
 /// Returns what an instance of a group needs beyond what its last allocation counts.

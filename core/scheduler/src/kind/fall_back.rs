@@ -15,7 +15,8 @@ impl Writer<'_, '_> {
         Some(PendingPlacement { job: Arc::clone(job), ..place.clone() })
     }
 
-    /// Places an instance like that if its update lacks quota or a node, and returns whether it did. The update stays queued.
+    /// Places an instance with its [`fallback_version`] if its update lacks quota or a node, and returns whether it did. The update
+    /// stays queued.
     pub(super) fn return_until_it_fits(
         &mut self,
         outcome: &GroupOutcome,

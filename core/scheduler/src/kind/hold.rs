@@ -156,8 +156,8 @@ fn missing<'a>(scope: &Scope<'a>, plan: &Plan, outcome: &'a GroupOutcome) -> Opt
     }
 
     let Some(first) = outcome.place.first() else { return next_update(scope, outcome) };
-    let is_down = || plan.placements.iter().all(|run| run.group != outcome.group);
-    let job = smaller_version(scope, outcome, first).filter(|_| is_down()).unwrap_or(&first.job);
+    let is_down = plan.placements.iter().all(|run| run.group != outcome.group);
+    let job = is_down.then(|| smaller_version(scope, outcome, first)).flatten().unwrap_or(&first.job);
     let group = job.group_position(&outcome.group)?;
     let most = if scope.batch { MAX_BATCH_ALLOCS } else { usize::MAX };
     let member = |index| Member { group, request: Request { index, ..Request::default() } };

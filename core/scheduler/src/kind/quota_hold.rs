@@ -13,7 +13,7 @@ use super::hold::wanted;
 use crate::backfill::latest_end;
 use crate::cluster::Cluster;
 use crate::hold_plan::{UNKNOWN, plan_hold};
-use crate::kept_quota::kept_for_namespace;
+use crate::kept_quota::kept_for_others;
 use crate::place::Placer;
 use crate::plan_builder::PlanBuilder;
 use crate::quota::holds_ahead;
@@ -54,8 +54,7 @@ pub(super) fn next_quota_hold(
     placer.set_preemption(false);
     placer.ignore_quota();
     let mut used = snapshot.quota_use(&quota.spec.name);
-    let kept = kept_for_namespace(snapshot, &job.namespace);
-    kept.iter().filter(|kept| kept.job != eval.job).for_each(|kept| used.add(&kept.amounts));
+    used.add(&kept_for_others(snapshot, &eval.job));
     let unplaced: usize = builder.failed.values().map(|metric| metric.coalesced_failures as usize + 1).sum();
     let (amounts, start) = wanted(scope, builder, outcomes).find_map(|request| {
         let mut amounts = QuotaUse::default();

@@ -9,7 +9,7 @@ use model::{Alloc, LimitKind, QuotaUse};
 use state::tables::counts_for_quota;
 
 use crate::growth::is_replaced;
-use crate::kept_quota::kept_for_namespace;
+use crate::kept_quota::kept_for_others;
 use crate::plan_builder::PlanBuilder;
 use crate::reconcile::{GroupOutcome, Scope};
 
@@ -59,8 +59,7 @@ fn fits_as_a_whole(scope: &Scope<'_>) -> bool {
     state.quota_of(&scope.job.namespace).is_some_and(|quota| {
         let mut of_others =
             state.quota_use(&quota.spec.name).without(&state.service_quota_use(&scope.eval.job));
-        let kept = kept_for_namespace(state, &scope.job.namespace);
-        kept.iter().filter(|kept| kept.job != scope.eval.job).for_each(|kept| of_others.add(&kept.amounts));
+        of_others.add(&kept_for_others(state, &scope.eval.job));
         quota.exceeded(&of_others, &QuotaUse::of_job(scope.job)).is_empty()
     })
 }
