@@ -82,8 +82,7 @@ pub(crate) fn is_replaced(job: &Job, alloc: &Alloc) -> bool {
     is_dropped(job, alloc) || (is_earlier(job, alloc) && needs_replacement(&alloc.job, job, &alloc.group))
 }
 
-/// Whether an allocation belongs to an earlier version of `job`.
-pub(crate) fn is_earlier(job: &Job, alloc: &Alloc) -> bool {
+fn is_earlier(job: &Job, alloc: &Alloc) -> bool {
     alloc.job.version < job.version && alloc.job.is_version_of(job)
 }
 

@@ -19,7 +19,6 @@ use super::reschedule::is_held_back;
 use super::rollout::Step;
 use super::scope::Scope;
 use super::taint::{Taint, taint};
-use crate::growth::is_earlier;
 
 /// The sources of the allocations to place.
 pub(super) struct PlacementSources<'a> {
@@ -230,8 +229,12 @@ pub(crate) fn departed<'a>(state: &'a State, job: &Job, group: &str) -> BTreeMap
 
 /// Returns the stored version of an allocation that runs an older one than the job's.
 fn older_version<'a>(scope: &Scope<'a>, alloc: &Alloc) -> Option<&'a Arc<Job>> {
-    let is_older = alloc.job.create_index == scope.job.create_index && alloc.job.version < scope.job.version;
-    scope.snapshot.job_version(&scope.eval.job, alloc.job.version).filter(|_| is_older)
+    scope.snapshot.job_version(&scope.eval.job, alloc.job.version).filter(|_| is_older(scope.job, alloc))
+}
+
+/// An allocation of a purged job is not, whatever the number of its version.
+fn is_older(job: &Job, alloc: &Alloc) -> bool {
+    alloc.job.create_index == job.create_index && alloc.job.version < job.version
 }
 
 /// Returns the earlier version of `job` that an allocation had, unless its group was stopped since.
@@ -240,7 +243,7 @@ pub(crate) fn version_to_resume<'a>(state: &'a State, job: &Job, alloc: &Alloc) 
     let mut later = state.job_versions(&key).filter(|later| later.version > alloc.job.version);
     let was_stopped =
         later.any(|later| later.stop || later.group(&alloc.group).is_none_or(|group| group.count == 0));
-    state.job_version(&key, alloc.job.version).filter(|_| is_earlier(job, alloc) && !was_stopped)
+    state.job_version(&key, alloc.job.version).filter(|_| is_older(job, alloc) && !was_stopped)
 }
 
 /// Returns the version with which an instance of a service comes back while `job` does not fit. If it failed before any later version came,

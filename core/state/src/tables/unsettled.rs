@@ -86,7 +86,7 @@ impl State {
         let ids = self.awaiting_reschedule.get(&job.key()).into_iter().flatten();
         ids.filter_map(|id| self.alloc(*id)).filter(|alloc| {
             let is_wanted = job.group(&alloc.group).is_some_and(|group| i64::from(alloc.index) < group.count);
-            is_wanted && alloc.job.is_version_of(job) && !self.is_held_back(job, alloc)
+            is_wanted && alloc.job.create_index == job.create_index && !self.is_held_back(job, alloc)
         })
     }
 
