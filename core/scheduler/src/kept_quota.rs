@@ -7,8 +7,9 @@ use std::cell::LazyCell;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use model::{Alloc, Job, JobKey, Name, Quota, QuotaUse, TaskGroup, Timestamp};
+use model::{Alloc, ClientStatus, Job, JobKey, Name, Quota, QuotaUse, TaskGroup, Timestamp};
 use state::State;
+use state::reschedule::ended_at;
 use state::tables::counts_for_quota;
 
 use crate::growth::{holders, is_larger};
@@ -45,7 +46,8 @@ fn kept_for(state: &State, job: &Job, quota: &Quota) -> Vec<KeptQuota> {
         let amounts = last.task_group().map_or_default(|group| beyond_use(last, group));
         if quota.exceeded(&taken, &amounts).is_empty() {
             taken.add(&amounts);
-            let will_grow = is_larger(job, last) && fallback_version(state, job, last).is_none();
+            let will_grow = is_larger(job, last)
+                && (awaits_repair(state, job, last) || fallback_version(state, job, last).is_none());
             all.push(kept(Some((Name::clone(&last.group), last.index)), amounts, will_grow));
         } else if let Some(gang) = job.gang_of(&last.group) {
             crowded_gangs.extend(gang.groups.iter().map(|group| group.name.as_str()));
@@ -64,6 +66,14 @@ fn kept_for(state: &State, job: &Job, quota: &Quota) -> Vec<KeptQuota> {
     all.push(kept(None, amounts, false));
     all.sort_by(|one, other| one.order().cmp(&other.order()));
     all
+}
+
+/// Whether an instance outside a gang failed before any later version came. That may be the repair, so it has the first claim.
+fn awaits_repair(state: &State, job: &Job, last: &Alloc) -> bool {
+    let next = state.job_versions(&job.key()).find(|later| later.version > last.job.version);
+    last.client == ClientStatus::Failed
+        && job.gang_of(&last.group).is_none()
+        && next.is_some_and(|next| ended_at(last) <= Timestamp(next.submit_time.unwrap_or(0)))
 }
 
 fn is_recent(state: &State, time: Timestamp) -> bool {

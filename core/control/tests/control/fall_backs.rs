@@ -3,7 +3,7 @@
 use model::{DeploymentStatus, Job};
 use testkit::node_id;
 
-use crate::farm::pinned;
+use crate::farm::{pinned, with_cpu};
 use crate::kept_quota::{UNIT_MB, crash, db, weighing, within_quota};
 use crate::quotas::allow;
 use crate::resizes::{set_paused, sized, submit};
@@ -178,4 +178,24 @@ fn the_stable_version_does_not_start_empty_while_the_new_one_waits_for_room_at_i
     play(&mut twins, &BOTH, 60);
     let own = twins.cluster.state.allocs().filter(|alloc| alloc.job.id == "app");
     assert_eq!(Vec::from_iter(own.map(|alloc| alloc.node)), [node_id(1); 2]);
+}
+
+#[test]
+fn an_instance_that_has_failed_just_before_a_version_that_does_not_fit_is_rescheduled() {
+    let (mut twins, old) = start(database((1, 1_000)));
+    twins.end(&old[0], true);
+    submit(&mut twins, database((1, 9_000)));
+    play(&mut twins, &BOTH, 120);
+    assert_eq!(versions(&twins), [0]);
+}
+
+#[test]
+fn room_is_held_for_the_stable_version_while_no_node_meets_the_new_constraints() {
+    let (mut twins, _) = start(sized("app", (1, 3_000)));
+    register(&mut twins.cluster, pinned(with_cpu(testkit::batch_job("rival"), 2_000), 2), 9_000);
+    submit(&mut twins, pinned(sized("app", (1, 3_000)), 9));
+    twins.drain(node_id(1), true);
+    play(&mut twins, &BOTH, 120);
+    let held = twins.cluster.state.holds().filter(|held| held.job.id == "app");
+    assert_eq!(Vec::from_iter(held.map(|held| held.hold.on(node_id(2)).is_some())), [true]);
 }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use model::{Alloc, Job};
+use model::{Alloc, Job, TaskGroup};
 
 use super::writer::{Writer, request};
 use crate::place::{Placed, Request};
@@ -34,8 +34,10 @@ impl Writer<'_, '_> {
 
         let as_before = PendingPlacement { job: Arc::clone(job), ..place.clone() };
         let mut request = request(self.snapshot, job, at, &as_before);
+        let is_tied = gains_sticky_volume(&job.task_groups[at], place);
+        request.preferred = request.preferred.or(is_tied.then_some(previous.node));
         let placed = self.placer.place_at_home(job, at, &mut request).or_else(|| {
-            let may_leave = !self.waits_at_home(outcome, place);
+            let may_leave = !is_tied && !self.waits_at_home(outcome, place);
             may_leave.then(|| self.place_elsewhere(job, at, &mut request)).flatten()
         });
         let Some(placed) = placed else { return false };
@@ -75,4 +77,10 @@ impl Writer<'_, '_> {
         let request = Request { index: place.index, ..Request::default() };
         place.job.group(&outcome.group).is_some_and(|group| self.placer.over_quota(group, &request).is_some())
     }
+}
+
+/// Whether the new version ties an instance to a volume that the `stable` group would exchange for any of that name.
+fn gains_sticky_volume(stable: &TaskGroup, place: &PendingPlacement) -> bool {
+    let mut sticky = place.job.group(&stable.name).into_iter().flat_map(TaskGroup::sticky_volumes);
+    sticky.any(|new| stable.volumes.values().any(|old| old.source == new.source && !old.sticky))
 }

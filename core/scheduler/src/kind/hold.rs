@@ -144,42 +144,47 @@ pub(super) fn wanted<'a>(
     let waiting = outcomes
         .iter()
         .filter(move |outcome| outcome.gang.is_some() || builder.failed.contains_key(&outcome.group));
-    waiting.take(MAX_REQUESTS).filter_map(move |outcome| missing(scope, &builder.plan, outcome))
+    waiting.take(MAX_REQUESTS).flat_map(move |outcome| missing(scope, &builder.plan, outcome))
 }
 
-fn missing<'a>(scope: &Scope<'a>, plan: &Plan, outcome: &'a GroupOutcome) -> Option<GangRequest<'a>> {
+fn missing<'a>(scope: &Scope<'a>, plan: &Plan, outcome: &'a GroupOutcome) -> Vec<GangRequest<'a>> {
     if let Some(start) = &outcome.gang {
         // A service that is down needs room for the version that is known to fit.
         let mut gang = gang_request(scope.snapshot, start.fallback.as_ref().unwrap_or(start));
         gang.members.truncate(gang.required);
-        return Some(gang);
+        return vec![gang];
     }
 
-    let Some(first) = outcome.place.first() else { return next_update(scope, outcome) };
+    let Some(first) = outcome.place.first() else { return Vec::from_iter(next_update(scope, outcome)) };
     let is_down = plan.placements.iter().all(|run| run.group != outcome.group);
-    let job = is_down.then(|| smaller_version(scope, outcome, first)).flatten().unwrap_or(&first.job);
-    let group = job.group_position(&outcome.group)?;
-    let most = if scope.batch { MAX_BATCH_ALLOCS } else { usize::MAX };
-    let member = |index| Member { group, request: Request { index, ..Request::default() } };
-    let members: Vec<Member> = outcome.place.iter().take(most).map(|place| member(place.index)).collect();
+    let versions = if is_down { versions_to_start(scope, outcome, first) } else { vec![&first.job] };
+    let request = |job: &'a Arc<Job>| {
+        let group = job.group_position(&outcome.group)?;
+        let most = if scope.batch { MAX_BATCH_ALLOCS } else { usize::MAX };
+        let member = |index| Member { group, request: Request { index, ..Request::default() } };
+        let members: Vec<Member> = outcome.place.iter().take(most).map(|place| member(place.index)).collect();
 
-    // Batch work can run one allocation after another, whereas a service needs room for all.
-    let required = if scope.batch { 1 } else { members.len() };
-    Some(GangRequest { job, members, required, replaced: Vec::new(), beside: None })
+        // Batch work can run one allocation after another, whereas a service needs room for all.
+        let required = if scope.batch { 1 } else { members.len() };
+        Some(GangRequest { job, members, required, replaced: Vec::new(), beside: None })
+    };
+    versions.into_iter().filter_map(request).collect()
 }
 
-/// Returns the version that an instance falls back to, if it needs less.
-fn smaller_version<'a>(
+/// Returns the versions for which an instance that is down asks for room, in order. The one that it falls back to suffices if it needs less.
+fn versions_to_start<'a>(
     scope: &Scope<'a>,
     outcome: &GroupOutcome,
-    place: &PendingPlacement,
-) -> Option<&'a Arc<Job>> {
-    if scope.batch || place.canary || place.job.version == 0 {
-        return None;
-    }
+    place: &'a PendingPlacement,
+) -> Vec<&'a Arc<Job>> {
+    let may_fall_back = !scope.batch && !place.canary && place.job.version > 0;
     let left = || departed(scope.snapshot, scope.job, &outcome.group).remove(&place.index);
-    let last = place.previous.as_ref().or_else(left).filter(|last| is_larger(&place.job, last))?;
-    fallback_version(scope.snapshot, &place.job, last)
+    let last = may_fall_back.then(|| place.previous.as_ref().or_else(left)).flatten();
+    match last.and_then(|last| Some((last, fallback_version(scope.snapshot, &place.job, last)?))) {
+        Some((last, stable)) if is_larger(&place.job, last) => vec![stable],
+        Some((_, stable)) => vec![&place.job, stable],
+        None => vec![&place.job],
+    }
 }
 
 /// Returns the next replacement in the rollout of a service. It counts on the room of its predecessor.

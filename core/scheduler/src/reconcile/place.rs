@@ -5,11 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use model::{
-    Alloc, ClientStatus, DeploymentStatus, DesiredStatus, Job, JobKind, StopReason, TaskGroup, Timestamp,
+    Alloc, ClientStatus, DeploymentStatus, DesiredStatus, Job, JobKind, StopReason, TaskGroup,
     needs_replacement,
 };
 use state::State;
-use state::reschedule::ended_at;
 use state::storage::unclaimed_disks;
 
 use super::disconnect::{has_heir, was_away};
@@ -246,18 +245,28 @@ pub(crate) fn version_to_resume<'a>(state: &'a State, job: &Job, alloc: &Alloc) 
     state.job_version(&key, alloc.job.version).filter(|_| is_older(job, alloc) && !was_stopped)
 }
 
-/// Returns the version with which an instance of a service comes back while `job` does not fit. If it failed before any later version came,
-/// that may be the repair, and is waited for, except by a gang.
+/// Returns the version with which an instance of a service comes back while `job` does not fit.
 pub(crate) fn fallback_version<'a>(state: &'a State, job: &Job, last: &Alloc) -> Option<&'a Arc<Job>> {
-    let key = job.key();
-    let next = state.job_versions(&key).find(|later| later.version > last.job.version)?;
-    let awaits_repair =
-        last.client == ClientStatus::Failed && ended_at(last) <= Timestamp(next.submit_time.unwrap_or(0));
-    let earlier = version_to_resume(state, job, last).filter(|_| job.kind() == JobKind::Service);
-    let is_last_stable = |earlier: &Job| {
-        !job.stable
-            && state.last_stable(&key, job.version).is_some_and(|stable| stable.version == earlier.version)
-    };
-    earlier
-        .filter(|earlier| job.gang_of(&last.group).is_some() || (is_last_stable(earlier) && !awaits_repair))
+    let earlier = version_to_resume(state, job, last).filter(|_| job.kind() == JobKind::Service)?;
+    let stable = state.last_stable(&job.key(), job.version).filter(|_| !job.stable);
+    let is_last_stable = stable.is_some_and(|stable| stable.version == earlier.version);
+    (is_last_stable || job.gang_of(&last.group).is_some()).then_some(earlier)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_allocation_of_a_purged_job_resumes_no_version_of_its_namesake() {
+        let first = Arc::new(Job { create_index: 7, ..testkit::job("app") });
+        let state = state::Builder::new().job(Arc::clone(&first)).build();
+        let first = state.job(&first.key()).expect("it was added");
+        let second = Job { version: first.version + 1, ..Job::clone(first) };
+        let purged = Arc::new(Job { create_index: first.create_index + 1, ..Job::clone(first) });
+
+        let resumes =
+            |job| version_to_resume(&state, &second, &testkit::alloc(job, 0, &testkit::node(1))).is_some();
+        assert_eq!((resumes(first), resumes(&purged)), (true, false));
+    }
 }
