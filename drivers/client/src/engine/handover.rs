@@ -146,7 +146,10 @@ impl Run<'_> {
                 let attempt = self.attempt(holder, place).await?;
                 place = attempt.place.clone();
                 match self.follow(attempt).await? {
-                    Progress::Done => return Ok(()),
+                    Progress::Done => {
+                        self.announce_return(holder).await;
+                        return Ok(());
+                    }
                     Progress::Again => {}
                     Progress::Next => break,
                 }
@@ -157,6 +160,16 @@ impl Run<'_> {
         let paths = handover.heir.paths.clone();
         let mark = on_disk(self.shared, move || mark_occupied(&paths));
         Ok(unless_hung(&self.shared.node.shortage, mark).await??)
+    }
+
+    /// Says so if the disk of `holder` is not that of the last predecessor, which was on another node.
+    async fn announce_return(&self, holder: AllocId) {
+        if let Some(EmptyStart::Without(last, Absence::NotMigrated)) = self.search.empty_start() {
+            let (holder, last) = (holder.short(), last.short());
+            let message =
+                format!("Returning to the data of allocation {holder}; any of {last} stays on its node");
+            self.handover.note(TaskEventKind::Setup { message: message.into() }).await;
+        }
     }
 
     async fn search_store(&mut self, store: &DiskStore) -> Result<(), HandoverError> {
