@@ -318,7 +318,7 @@ fn assignment(
         desired: alloc.desired,
         assigned: alloc.assigned.clone(),
         previous: alloc.previous,
-        earlier: state.lineage(alloc.previous).skip(1).map(|earlier| earlier.id).collect(),
+        earlier: further_predecessors(state, alloc),
         victims: neighbours.in_the_way_of(alloc),
         roster: state.roster_of(alloc).filter(|_| !alloc.is_terminal()).cloned(),
         deployment: (!alloc.deployment.is_none()).then(|| alloc.is_canary()),
@@ -331,6 +331,13 @@ fn assignment(
         isolated: state.is_isolated(&alloc.job.namespace),
         restart: alloc.restart().filter(|restart| restart.healthy.is_none()).map(|restart| restart.request),
     }
+}
+
+/// Returns the allocations before its predecessor with which an allocation's client looks for a disk, newest first.
+fn further_predecessors(state: &State, alloc: &Alloc) -> Vec<AllocId> {
+    let mut all: Vec<_> = state.lineage(alloc.previous).map(|earlier| earlier.id).collect();
+    all.extend(state.disk_left_for(alloc).map(|holder| holder.id).filter(|id| !all.contains(id)));
+    all.into_iter().skip(1).collect()
 }
 
 #[cfg(test)]

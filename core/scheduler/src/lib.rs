@@ -64,6 +64,7 @@ mod triggers;
 mod usage;
 mod verify;
 mod victims;
+mod way_back;
 
 pub use backfill::{longest_stay, would_outlast_hold};
 pub use dependency::{DependencyChecker, UnmetDependency};

@@ -92,7 +92,10 @@ fn on_node(state: &State, job: &Job, since: u64, node: &Node, mut disks: Vec<Arc
 /// Returns the first allocation that had the disk of this one; none if that is forgotten.
 fn first_on_node<'a>(state: &'a State, alloc: &'a Alloc) -> Option<&'a Alloc> {
     let previous = |later: &&Alloc| {
-        state.alloc(later.previous).map(AsRef::as_ref).filter(|previous| previous.node == alloc.node)
+        let previous = state.alloc(later.previous)?;
+        let earlier = || state.earlier_disk(previous).map(|disk| disk.holder);
+        let holder = if previous.node == alloc.node { previous } else { earlier()? };
+        (holder.node == alloc.node).then_some(holder.as_ref())
     };
     let first = successors(Some(alloc), previous).take(MAX_CHAIN).last()?;
     let has_moved = || state.alloc(first.previous).is_some_and(|previous| previous.node != alloc.node);

@@ -20,6 +20,7 @@ mod dependencies;
 mod dependent_updates;
 mod deployments;
 mod drains;
+mod earlier_disks;
 mod ended_services;
 mod events;
 mod evicted_disks;

@@ -57,7 +57,7 @@ pub(crate) fn set_paused(twins: &mut Twins, is_paused: bool) {
     }
 }
 
-fn promote(twins: &mut Twins) {
+pub(crate) fn promote(twins: &mut Twins) {
     let state = &twins.cluster.state;
     let id = state.latest_deployment(&twins.key()).expect("a deployment").id;
     let command = promote_deployment(state, twins.cluster.now, id, None, eval_id(state.index));

@@ -16,7 +16,7 @@ pub(crate) fn database(count: i64, migrate: bool) -> Job {
 }
 
 /// Returns what an allocation's client is told of its disk.
-fn need(twins: &Twins, alloc: &Alloc) -> Option<DiskNeed> {
+pub(crate) fn need(twins: &Twins, alloc: &Alloc) -> Option<DiskNeed> {
     let push =
         AllocWatch::default().next(&twins.cluster.state, alloc.node, &Dirty::Anything).expect("a first push");
     push.disks.expect("a complete push").into_iter().find(|(id, _)| *id == alloc.id).map(|(_, need)| need)

@@ -17,6 +17,7 @@ use crate::dependency::{DependencyChecker, UnmetDependency};
 use crate::place::{Distance, GroupPass, NodeVerdict, Placer, Request, describe_shortage};
 use crate::reason::Reason;
 use crate::usage::Amounts;
+use crate::way_back::WayBack;
 
 /// The placement to explain.
 #[derive(Debug, Clone, Copy)]
@@ -200,7 +201,8 @@ fn awaited_home(placer: &mut Placer<'_>, question: &Question<'_>, group: usize) 
     };
     let of_group = snapshot.allocs_of_job(&key).filter(|alloc| *alloc.group == *question.group);
     of_group.filter(|alloc| i64::from(alloc.index) < task_group.count && is_due(alloc)).find_map(|alloc| {
-        let preferred = snapshot.data_node(job, task_group, alloc.index, Some(alloc));
+        let earlier = WayBack::find(snapshot, job, alloc).map(|way| way.node.id);
+        let preferred = earlier.or_else(|| snapshot.data_node(job, task_group, alloc.index, Some(alloc)));
         let request = Request { index: alloc.index, preferred, ..Request::default() };
         preferred.filter(|_| {
             placer.awaits_home(job, group, &request).is_some()

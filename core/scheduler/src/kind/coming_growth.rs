@@ -14,6 +14,7 @@ use crate::growth::{changes_ports, data_holders, disk_holders, has_mixed_groups,
 use crate::newcomers::{Newcomer, newcomers};
 use crate::place::Placer;
 use crate::reconcile::{GroupOutcome, Scope, revert_target};
+use crate::way_back::{WayBack, earlier_holders};
 
 /// The instances whose room is kept at a time. Each costs every placement of the job a look at its node.
 const MAX_INSTANCES: usize = 32;
@@ -59,19 +60,17 @@ impl Growth {
         Self { in_rollout, in_revert, newcomers: newcomers(snapshot, job) }
     }
 
-    /// Stops the newcomers without whose room an instance that is placed now could not return to its older disk.
+    /// Stops the allocations without whose room an instance that a revert places now could not return to its older disk.
     pub(super) fn make_way(&self, scope: &Scope<'_>, outcomes: &mut [GroupOutcome]) {
-        let Scope { snapshot, eval, job, .. } = *scope;
-        let may_move = |newcomer: &&Newcomer| {
-            eval.role != Some(QueueRole::Yield)
-                && snapshot.held_groups(&eval.job).is_none_or(|held| !held.contains(&newcomer.alloc.group))
-        };
-        for Newcomer { alloc, blocked } in self.newcomers.iter().filter(may_move) {
-            let is_due = |older: &Arc<Alloc>| outcomes.iter().any(|outcome| outcome.replaces(older));
-            if blocked.iter().any(is_due)
-                && let Some(outcome) = outcomes.iter_mut().find(|outcome| outcome.group == alloc.group)
-            {
-                outcome.replace_at_once(alloc, job);
+        if scope.eval.role == Some(QueueRole::Yield) {
+            return;
+        }
+        for alloc in in_way_of_returns(scope, outcomes) {
+            replace_at_once(scope, outcomes, &alloc);
+        }
+        for Newcomer { alloc, blocked } in &self.newcomers {
+            if blocked.iter().any(|older| outcomes.iter().any(|outcome| outcome.replaces(older))) {
+                replace_at_once(scope, outcomes, alloc);
             }
         }
     }
@@ -128,6 +127,23 @@ impl Growth {
     }
 }
 
+/// Returns the allocations that are in the way of the instances which a rollback now places at their earlier disks.
+fn in_way_of_returns(scope: &Scope<'_>, outcomes: &[GroupOutcome]) -> Vec<Arc<Alloc>> {
+    let Scope { snapshot, job, .. } = *scope;
+    let updated = outcomes.iter().flat_map(|outcome| &outcome.destructive).map(|(_, alloc)| alloc);
+    let placed = outcomes.iter().flat_map(|outcome| &outcome.place);
+    let placed = placed.filter(|place| place.job.version == job.version).flat_map(|place| &place.previous);
+    let ways = updated.chain(placed).filter_map(|last| WayBack::find(snapshot, job, last));
+    ways.filter(|way| way.is_rollback).flat_map(|way| way.in_the_way(snapshot)).cloned().collect()
+}
+
+fn replace_at_once(scope: &Scope<'_>, outcomes: &mut [GroupOutcome], alloc: &Arc<Alloc>) {
+    let is_held = scope.snapshot.held_groups(&scope.eval.job).is_some_and(|held| held.contains(&alloc.group));
+    if let Some(outcome) = outcomes.iter_mut().find(|outcome| !is_held && outcome.group == alloc.group) {
+        outcome.replace_at_once(alloc, scope.job);
+    }
+}
+
 /// Returns the version that would restore `stable`, and the instances that it would replace. Even one of the same size needs a hold before
 /// it fails, since others are as quick to see that as its own job.
 fn revert(scope: &Scope<'_>, stable: &Job) -> Option<(Arc<Job>, Vec<Arc<Alloc>>)> {
@@ -139,11 +155,12 @@ fn revert(scope: &Scope<'_>, stable: &Job) -> Option<(Arc<Job>, Vec<Arc<Alloc>>)
     let mut allocs = data_holders(scope.snapshot, stable);
     allocs.retain(|alloc| changed.contains(&*alloc.group) || has_left(alloc));
 
-    // If there are too many: those that have freed room, those on trial, those that are next, and the healthy ones last.
+    // If there are too many: earlier disks, those that have freed room, those on trial, those that are next, and the healthy ones last.
     allocs.sort_by_cached_key(|alloc| {
         let has_room = !alloc.is_terminal() && !is_larger(stable, alloc);
         (has_room, has_left(alloc) && alloc.verdict() == Some(true), !has_left(alloc))
     });
+    allocs.splice(..0, earlier_holders(scope.snapshot, scope.job));
     allocs.truncate(MAX_REVERTED);
     (!allocs.is_empty()).then(|| (Arc::new(Job { version: scope.job.version + 1, ..stable.clone() }), allocs))
 }

@@ -43,7 +43,7 @@ impl Writer<'_, '_> {
         true
     }
 
-    /// Returns the predecessor of such an instance, and its failure on that one's node.
+    /// Returns the predecessor of such an instance, and its failure on the node with its disk.
     fn awaits_later_steps<'p>(
         &mut self,
         outcomes: &[GroupOutcome],
@@ -62,11 +62,11 @@ impl Writer<'_, '_> {
             is_replaced_in_steps(self.snapshot, &place.job, other) && !outcomes.iter().any(is_in_this_step)
         };
         let snapshot = self.snapshot;
-        let later = snapshot.allocs_on_node(previous.node).filter(|other| is_replaced_later(other));
+        let request = request(snapshot, &place.job, at, place);
+        let later = snapshot.allocs_on_node(request.preferred?).filter(|other| is_replaced_later(other));
         let by_group: BTreeMap<_, _> = later.map(|other| (&other.group, other)).collect();
         by_group.into_values().find(|other| self.can_make_way(&place.job, other))?;
 
-        let request = request(self.snapshot, &place.job, at, place);
         Some((previous, self.placer.wait_for_outdated(&place.job, at, &request)?))
     }
 

@@ -11,6 +11,7 @@ use crate::gang::{
 };
 use crate::place::Placer;
 use crate::reconcile::{GroupOutcome, PendingPlacement, Stop};
+use crate::way_back::WayBack;
 
 /// Most tries in which instances count on the room of allocations that are replaced with them.
 const MAX_TRIES: usize = 3;
@@ -79,10 +80,13 @@ impl Writer<'_, '_> {
     ) -> Option<Vec<Unplaced<'o>>> {
         let replaced =
             || unplaced.iter().flat_map(|group| &group.updates).filter_map(|place| place.previous.as_deref());
-        let mut homes: BTreeSet<NodeId> =
-            replaced().filter(|alloc| has_disk(alloc)).map(|alloc| alloc.node).collect();
+        let (snapshot, job) = (self.snapshot, self.job);
+        let home = |alloc: &Alloc| WayBack::find(snapshot, job, alloc).map_or(alloc.node, |way| way.node.id);
+        let mut homes: BTreeSet<NodeId> = replaced().filter(|alloc| has_disk(alloc)).map(home).collect();
         for _ in 0..MAX_TRIES {
-            let leaving: Vec<&Alloc> = replaced().filter(|alloc| homes.contains(&alloc.node)).collect();
+            let leaving: Vec<&Alloc> = replaced()
+                .filter(|alloc| homes.contains(&alloc.node) || homes.contains(&home(alloc)))
+                .collect();
             if self.yields || leaving.len() == homes.len() {
                 break;
             }
@@ -93,7 +97,7 @@ impl Writer<'_, '_> {
                 // One that finds no replacement goes on, and keeps the room and quota that were given away.
                 let stopped: BTreeSet<AllocId> = self.builder.plan.stops.iter().map(|stop| stop.id).collect();
                 let staying = leaving.iter().filter(|alloc| !stopped.contains(&alloc.id));
-                let blocked: BTreeSet<NodeId> = staying.map(|alloc| alloc.node).collect();
+                let blocked: BTreeSet<NodeId> = staying.flat_map(|alloc| [alloc.node, home(alloc)]).collect();
                 if blocked.is_empty() {
                     return Some(rest);
                 }

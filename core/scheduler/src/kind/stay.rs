@@ -1,10 +1,10 @@
 //! Checks of an update in place: the node may still be used, the allocation keeps its distance from others as the job
-//! demands, it still fits, and it does not work on stale inputs.
+//! demands, it still fits, it does not work on stale inputs, and it has no disk to go back to.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use model::{Alloc, GroupAsk, Job, Name, Node, TaskGroup};
+use model::{Alloc, GroupAsk, Job, Name, Node, StopReason, TaskGroup};
 use state::State;
 
 use crate::cluster::asks_own_volume;
@@ -14,6 +14,7 @@ use crate::fits::fits;
 use crate::lazy_use::LazyUse;
 use crate::place::RuledOut;
 use crate::usage::Claim;
+use crate::way_back::WayBack;
 
 /// Live allocations of a job by the value of a property: those of each group, and without a group those of all.
 type ByValue = BTreeMap<(String, Option<Name>), u64>;
@@ -51,7 +52,7 @@ impl<'a> Stay<'a> {
     /// Whether `alloc` could take the job's group where it is.
     pub(super) fn can_stay(&mut self, alloc: &Alloc, group: &TaskGroup) -> bool {
         let Some(node) = self.snapshot.node(alloc.node) else { return false };
-        if !in_scope(self.job, node) || self.is_stale(alloc) {
+        if !in_scope(self.job, node) || self.is_stale(alloc) || self.goes_back(alloc, group) {
             return false;
         }
         // Asking for other devices or cores replaces it anyway. It keeps those that it holds, even if the node no longer offers them.
@@ -87,6 +88,16 @@ impl<'a> Stay<'a> {
             }
         }
         fits(node, used).is_ok()
+    }
+
+    /// Whether a rollback undoes the update that has moved an allocation's instance off its disk.
+    fn goes_back(&mut self, alloc: &Alloc, group: &TaskGroup) -> bool {
+        WayBack::find(self.snapshot, self.job, alloc).is_some_and(|way| {
+            way.is_rollback
+                && way.holder.reason == StopReason::Updating
+                && way.node.id != alloc.node
+                && !self.breaks_distinct_rule(alloc, way.node, group)
+        })
     }
 
     fn is_stale(&mut self, alloc: &Alloc) -> bool {

@@ -17,6 +17,7 @@ use crate::gang::{GangRequest, Member};
 use crate::place::{Placed, Placer, Request};
 use crate::plan_builder::{Extras, PlanBuilder};
 use crate::reconcile::{GangStart, GroupOutcome, PendingPlacement, Stop, departed};
+use crate::way_back::Homes;
 
 /// The failures after which a group is given up whose instances have volumes of their own, so that one does not speak for the next.
 const MAX_FAILURES: usize = 256;
@@ -438,10 +439,17 @@ pub(super) fn gang_request<'a>(snapshot: &State, start: &'a GangStart) -> GangRe
 /// Builds the request for a placement, with the nodes to prefer and to avoid.
 pub(super) fn request(snapshot: &State, job: &Job, group: usize, place: &PendingPlacement) -> Request {
     let previous = place.previous.as_deref();
-    let preferred = snapshot.preferred_node(job, &job.task_groups[group], place.index, previous);
+    let Homes { preferred, second_choice } =
+        Homes::of(snapshot, job, &job.task_groups[group], place.index, previous);
     let disk = preferred.filter(|_| !place.canary && job.task_groups[group].has_fixed_disk());
-    let mut request =
-        Request { index: place.index, is_canary: place.canary, preferred, disk, ..Request::default() };
+    let mut request = Request {
+        index: place.index,
+        is_canary: place.canary,
+        preferred,
+        second_choice,
+        disk,
+        ..Request::default()
+    };
     let Some(previous) = &place.previous else { return request };
     let mut penalty: BTreeSet<NodeId> = BTreeSet::new();
     if previous.client == ClientStatus::Failed {

@@ -31,7 +31,7 @@ impl Placer<'_> {
     ) -> Option<Placed> {
         let row = self.cluster.row(request.preferred?)?;
         let instance = Instance::of(job, group, request.index);
-        if self.node_to_leave(instance.group, instance.index).is_some() {
+        if self.node_to_leave(instance.group, instance.index) == request.preferred {
             return None;
         }
         let is_exempt = self.holds.exempt(&instance.group.name, request.index);
@@ -185,7 +185,7 @@ impl Placer<'_> {
     }
 
     pub(super) fn home(&self, group: &TaskGroup, request: &Request) -> Option<usize> {
-        let stays = group.has_local_data() && self.node_to_leave(group, request.index).is_none();
+        let stays = group.has_local_data() && self.node_to_leave(group, request.index) != request.preferred;
         self.cluster.row(request.preferred.filter(|_| stays)?)
     }
 }

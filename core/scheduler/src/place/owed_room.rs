@@ -20,6 +20,7 @@ use crate::held_room::{usable_holds, yields_to};
 use crate::newcomers::Newcomer;
 use crate::reconcile::{current_revert_target, is_auto_revert};
 use crate::usage::NodeUse;
+use crate::way_back::earlier_holders;
 
 /// The version that would restore the job's stable one, and where a plan leaves the instances that it would replace.
 #[derive(Debug, Clone)]
@@ -64,9 +65,10 @@ impl Placer<'_> {
         newcomers: &[Newcomer],
     ) {
         let hold = self.snapshot().data_hold(&self.eval.job);
-        let disks = allocs.iter().map(|alloc| {
+        // Of two disks of one instance, the first counts.
+        let disks = allocs.iter().rev().map(|alloc| {
             let is_held = hold.is_some_and(|(_, hold)| hold.on(alloc.node).is_some());
-            let is_down = is_held && alloc.is_terminal() && alloc.gang().is_none();
+            let is_down = is_held && alloc.is_terminal() && alloc.next.is_none() && alloc.gang().is_none();
             ((alloc.group.clone(), alloc.index), Disk { node: alloc.node, alloc: alloc.id, is_down })
         });
         let leaving = newcomers.iter().map(|newcomer| Arc::clone(&newcomer.alloc)).collect();
@@ -92,7 +94,7 @@ impl Placer<'_> {
         let Some(disk) = request.disk.filter(|_| self.revert.is_some()) else { return attempt(self) };
         let instance = Instance::of(job, group, request.index);
         let left = self.node_to_leave(instance.group, request.index);
-        let home = self.cluster.row(disk).filter(|_| request.preferred == Some(disk) && left.is_none());
+        let home = self.cluster.row(disk).filter(|_| request.preferred == Some(disk) && left != Some(disk));
         let stays =
             home.is_some_and(|row| self.pass(job, group, request.index).0.verdict(row) == Verdict::Open);
         let tight = if stays { BTreeMap::new() } else { self.too_tight_for(instance, disk) };
@@ -233,7 +235,8 @@ impl Placer<'_> {
 /// Returns the allocations with disks on a node that `auto_revert` may replace, each with the group that it would have then.
 fn owed_to_revert<'a>(state: &'a State, job: &Job, node: NodeId) -> Owed<'a> {
     let Some(stable) = current_revert_target(state, job) else { return Owed::new() };
-    let holders = data_holders(state, stable).into_iter().filter(|alloc| alloc.node == node);
+    let holders = data_holders(state, stable).into_iter().chain(earlier_holders(state, job));
+    let holders = holders.filter(|alloc| alloc.node == node);
     holders.filter_map(|alloc| Some((alloc.id, (stable.group(&alloc.group)?, alloc.index)))).collect()
 }
 

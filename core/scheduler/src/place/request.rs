@@ -17,6 +17,8 @@ pub(crate) struct Request {
     pub(crate) penalty: BTreeSet<NodeId>,
     /// Node that has its data, or to which a rebalance moves it; tried first.
     pub(crate) preferred: Option<NodeId>,
+    /// Node with another disk of its instance; tried next.
+    pub(crate) second_choice: Option<NodeId>,
     /// Node with the disk that it would lose on any other.
     pub(crate) disk: Option<NodeId>,
 }

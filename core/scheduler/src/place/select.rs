@@ -83,13 +83,14 @@ impl GroupPass {
         request: &Request,
         detail: Detail,
     ) -> Option<Selection> {
-        let preferred = request.preferred.and_then(|node| cluster.row(node));
-        if let Some(row) = preferred
-            && self.verdict(row) == Verdict::Open
-            && let Ok(after) = self.after(cluster, row, request.id)
-        {
-            let scores = vec![self.score_of(cluster, row, &after, request)];
-            return Some(Selection { row, after, scores, runners_up: Vec::new() });
+        for node in request.preferred.into_iter().chain(request.second_choice) {
+            if let Some(row) = cluster.row(node)
+                && self.verdict(row) == Verdict::Open
+                && let Ok(after) = self.after(cluster, row, request.id)
+            {
+                let scores = vec![self.score_of(cluster, row, &after, request)];
+                return Some(Selection { row, after, scores, runners_up: Vec::new() });
+            }
         }
         let wanted = if detail == Detail::Full { RUNNERS_UP + 1 } else { 1 };
         let mut top = self.top(wanted);

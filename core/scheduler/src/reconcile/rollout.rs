@@ -10,6 +10,7 @@ use super::doubles::Bearers;
 use super::outcome::{GroupOutcome, PendingPlacement};
 use super::scope::Scope;
 use crate::growth::GrowingNeighbours;
+use crate::way_back::WayBack;
 
 /// The updates to the allocations that stay.
 #[derive(Debug, Clone, Default)]
@@ -138,8 +139,11 @@ impl<'a> Step<'a> {
         let mut outdated: Vec<_> =
             doubles.chain(updates.destructive.iter().map(|alloc| (alloc, Some(alloc.index)))).collect();
         let neighbours = GrowingNeighbours::of(scope.snapshot, scope.job, self.group);
-        outdated
-            .sort_by_cached_key(|(alloc, _)| (availability.condition(alloc.id), neighbours.turn_of(alloc)));
+        outdated.sort_by_cached_key(|(alloc, _)| {
+            // The others may have grown into its room.
+            let goes_back = WayBack::find(scope.snapshot, scope.job, alloc).is_some();
+            (availability.condition(alloc.id), goes_back, neighbours.turn_of(alloc))
+        });
 
         let mut is_held = false;
         for (alloc, own_index) in outdated {

@@ -16,6 +16,7 @@ use super::outcome::{GroupOutcome, Note, PendingPlacement, Stop};
 use super::scope::Scope;
 use super::taint::{Taint, taint};
 use super::verdicts::only_scales;
+use crate::way_back::WayBack;
 
 /// The most disks whose nodes a group's placements avoid. Each of them is scored anew for every placement.
 const MAX_RESERVED: usize = 256;
@@ -170,6 +171,10 @@ pub(crate) fn await_silent_nodes(scope: &Scope<'_>, outcome: &mut GroupOutcome) 
         let silent = holder.filter(|holder| {
             taint(scope.snapshot, holder) == Taint::Awaited
                 || scope.snapshot.awaits_disk_of(scope.now, holder)
+        });
+        let silent = silent.or_else(|| {
+            let earlier = WayBack::wanted(scope.snapshot, scope.job, previous).map(|way| way.holder);
+            earlier.filter(|holder| taint(scope.snapshot, holder) == Taint::Awaited)
         });
         awaited = awaited.or(silent);
         silent.is_some()

@@ -5,6 +5,7 @@ use std::slice::from_ref;
 use state::State;
 
 use super::{Incoming, Verifier, incoming};
+use crate::way_back::Homes;
 
 impl Verifier<'_> {
     /// Lets such instances pass those holds, so that two which wait for one node do not keep each other out. All else that the plan
@@ -33,7 +34,7 @@ impl Incoming<'_> {
         let Self { job, group, placement, .. } = *self;
         let previous = placement.rare.as_ref().and_then(|rare| state.alloc(rare.previous));
         group.may_have_home()
-            && state.preferred_node(job, group, placement.index, previous.map(AsRef::as_ref))
+            && Homes::of(state, job, group, placement.index, previous.map(AsRef::as_ref)).preferred
                 == Some(placement.node)
     }
 }

@@ -7,6 +7,7 @@
 mod absence;
 mod csi_queue;
 mod disks;
+mod earlier;
 mod lineage;
 mod own_stop;
 mod retention;
@@ -16,6 +17,7 @@ pub use absence::{DiskOutlook, longest_wait_for_disk};
 pub use csi_queue::CsiQueue;
 pub(crate) use disks::may_be_unclaimed;
 pub use disks::{may_pass_data_on, took_over_at, unclaimed_disks};
+pub use earlier::EarlierDisk;
 pub use lineage::{MAX_CHAIN, states_before_stop};
 pub use own_stop::OwnStopWait;
 pub use retention::Retention;

@@ -1,6 +1,7 @@
 //! The disks, and the records of allocations, that must not be deleted yet.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::iter::successors;
 use std::sync::Arc;
 
 use model::link::DiskNeed;
@@ -10,6 +11,8 @@ use model::{
 };
 
 use super::disks::{may_be_unclaimed, unclaimed_disks};
+use super::earlier::has_fixed_disk;
+use super::lineage::MAX_CHAIN;
 use super::volumes::VolumeOwners;
 use crate::State;
 
@@ -34,6 +37,14 @@ impl<'a> Retention<'a> {
 
     /// Returns where an allocation's disk is still needed; none if it may be deleted once its tasks have ended.
     pub fn disk(&mut self, alloc: &Alloc) -> Option<DiskNeed> {
+        self.disk_for_heir(alloc).or_else(|| {
+            let earlier = self.state.earlier_disk(self.last_heir_on_trial(alloc)?)?;
+            (earlier.holder.id == alloc.id).then_some(DiskNeed::Local)
+        })
+    }
+
+    /// The same for the allocation that comes next.
+    fn disk_for_heir(&mut self, alloc: &Alloc) -> Option<DiskNeed> {
         let state = self.state;
         let heir = alloc.is_terminal().then(|| state.unstarted_successors(alloc).last()).flatten();
         let last = heir.map_or(alloc, AsRef::as_ref);
@@ -58,6 +69,7 @@ impl<'a> Retention<'a> {
             || self.names_volume_owner(alloc)
             || self.may_return_during_rollout(alloc)
             || self.dates_a_disk(alloc)
+            || self.leads_to_settled_disk(alloc)
     }
 
     /// Whether a dead job has to stay, because it would find data if it ran again.
@@ -105,6 +117,24 @@ impl<'a> Retention<'a> {
         };
         may_be_unclaimed(alloc)
             && self.unclaimed.entry(job.key()).or_insert_with_key(find).contains(&alloc.id)
+    }
+
+    /// Returns the allocation that now stands for the instance of a replaced one with a disk, during an unfinished update.
+    fn last_heir_on_trial(&mut self, alloc: &Alloc) -> Option<&'a Arc<Alloc>> {
+        let state = self.state;
+        let is_replaced = alloc.is_terminal() && !alloc.next.is_none();
+        let job = (is_replaced && has_fixed_disk(alloc)).then(|| self.job_of(alloc)).flatten()?;
+        state.version_before_update(job)?;
+
+        let next = |heir: &&Arc<Alloc>| state.alloc(heir.next).filter(|_| heir.is_terminal());
+        let last = successors(state.alloc(alloc.next), next).take(MAX_CHAIN).last()?;
+        (!last.is_terminal() || self.is_unclaimed(last)).then_some(last)
+    }
+
+    /// An instance finds its [earlier disk](super::EarlierDisk) by such records, also if it has yet to leave that.
+    fn leads_to_settled_disk(&mut self, alloc: &Alloc) -> bool {
+        let chain = self.last_heir_on_trial(alloc).map_or_default(|last| self.state.since_settled(last));
+        chain.iter().any(|link| link.id == alloc.id)
     }
 
     /// A failed or paused deployment places only instances that are known to have run.

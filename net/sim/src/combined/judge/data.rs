@@ -53,6 +53,10 @@ pub(super) struct Ledger {
     unsettled: BTreeMap<String, Timestamp>,
     /// Allocations that could not be placed where their sticky disk is.
     displaced: BTreeSet<AllocId>,
+    /// What was promised of the disks that instances have left, by their last writers.
+    left: BTreeMap<AllocId, Write>,
+    /// Allocations that go back to an earlier disk, each with the holder of that.
+    returning: BTreeMap<AllocId, AllocId>,
     /// The disks of running allocations that the last restored snapshot lacks.
     orphaned: Vec<Place>,
     /// The last node that was the cluster's only one, and until when it may act on that.
@@ -94,6 +98,7 @@ impl Ledger {
             let has_shut_down = matches!(host.status, Status::Away(Absence::Shutdown, _));
             let is_alone = scene.state.nodes().all(|node| node.id == host.node.id)
                 || self.only_node.is_some_and(|(node, until)| node == host.node.id && scene.now <= until);
+            self.left.retain(|_, last| last.place.node() != Some(host.node.id));
             self.promised.retain(|owner, last| {
                 let is_here = |(place, data): (&Place, &Data)| {
                     matches!(place, Place::Disk(node, _) if *node == host.node.id) && data.contains(last.data)
@@ -156,6 +161,7 @@ impl Ledger {
             self.orphaned =
                 self.promised.values().filter(is_orphaned).map(|last| last.place.clone()).collect();
             self.promised.retain(|owner, _| owner.kind == Kind::CsiVolume);
+            self.left.clear();
             self.unsettled.extend(after.jobs().map(|job| (job.id.clone(), commit.at + REACTION)));
         }
         if let Command::PromoteDeployment { id, .. } = command
@@ -185,11 +191,20 @@ impl Ledger {
                         });
                     }
                 }
-                Change::Alloc { alloc, .. } if self.displaced.remove(&alloc.id) => {
-                    self.promised.remove(&Owner::new(&alloc.job, alloc.index, alloc.node, Kind::Disk));
-                }
+                Change::Alloc { alloc, .. } => self.follow_move(alloc),
                 _ => {}
             }
+        }
+    }
+
+    /// Ends the promise of the disk that a new allocation leaves, and renews that of one to which it returns.
+    fn follow_move(&mut self, alloc: &Alloc) {
+        let holder = self.returning.remove(&alloc.id);
+        if self.displaced.remove(&alloc.id) || holder.is_some() {
+            let owner = Owner::new(&alloc.job, alloc.index, alloc.node, Kind::Disk);
+            self.left.extend(self.promised.remove(&owner).map(|last| (last.writer, last)));
+            self.promised
+                .extend(holder.and_then(|holder| self.left.remove(&holder)).map(|last| (owner, last)));
         }
     }
 
@@ -198,7 +213,8 @@ impl Ledger {
         self.unsettled.insert(job.to_owned(), now + REACTION);
     }
 
-    /// Notes the placements that have to leave a disk without `migrate` behind, because its node does not take them.
+    /// Notes the placements that have to leave a disk without `migrate` behind, because its node does not take them, and those that
+    /// return to one.
     pub(super) fn note_moves(&mut self, decision: &Decision) {
         let (state, plan) = (&decision.state, &decision.outcome.plan);
         let Some(job) = state.job(&plan.job) else { return };
@@ -232,6 +248,12 @@ impl Ledger {
         let displaced: Vec<AllocId> =
             placements().filter(is_displaced).map(|placement| placement.id).collect();
         self.displaced.extend(displaced);
+
+        self.returning.extend(placements().filter_map(|placement| {
+            let previous = state.alloc(placement.rare.as_ref()?.previous)?;
+            let holder = state.earlier_disk(previous)?.holder;
+            (holder.node == placement.node).then_some((placement.id, holder.id))
+        }));
     }
 }
 

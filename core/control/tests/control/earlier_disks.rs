@@ -1,0 +1,246 @@
+//! Instances that an update moves off their sticky disks on a node of 4,000 MHz, and that a later version takes back.
+
+use std::sync::Arc;
+
+use control::Event;
+use control::alloc_watch::{AllocWatch, Dirty};
+use model::link::DiskNeed;
+use model::{Alloc, DeploymentStatus, GANGS_ATTRIBUTE, Job, Nanos};
+use state::State;
+use state::storage::Retention;
+use testkit::node_id;
+
+use crate::farm::pinned;
+use crate::resizes::{application, databases, promote, sized, submit};
+use crate::returns::{last_deployment, play};
+use crate::reverts::{as_gang, database, fail, reverting, start};
+use crate::servers::{add, register};
+use crate::sticky_disks::need;
+use crate::twins::Twins;
+
+const ALL: [u64; 3] = [1, 2, 3];
+
+/// Runs a job on the first node, and adds a third one of 12,000 MHz.
+fn start_small(job: Job) -> (Twins, Vec<Arc<Alloc>>) {
+    let (mut twins, originals) = start(job);
+    let mut large = testkit::node(3);
+    large.resources.cpu_mhz = 12_000;
+    large.attributes.insert(GANGS_ATTRIBUTE.into(), "true".into());
+    add(&mut twins.cluster, 3, large);
+    (twins, originals)
+}
+
+fn ping(twins: &mut Twins) {
+    twins.cluster.send(Event::Pings(ALL.map(node_id).into()));
+}
+
+/// Submits a version, and returns the first allocations that it places, once their predecessors have ended.
+fn release(twins: &mut Twins, job: Job) -> Vec<Arc<Alloc>> {
+    ping(twins);
+    submit(twins, job);
+    for alloc in Arc::clone(&twins.cluster.state).allocs() {
+        if alloc.is_terminal() && !alloc.client_terminal() {
+            twins.end(alloc, false);
+        }
+    }
+    ping(twins);
+    twins.live().into_iter().filter(|alloc| &*alloc.group == "db" && alloc.tasks.is_empty()).collect()
+}
+
+/// The version that a test begins with.
+fn stable(db: (i64, i64)) -> Job {
+    application(db, (1, 100), 1)
+}
+
+/// A version whose deployment never succeeds, since nobody promotes its canary.
+fn unfinished(db: (i64, i64)) -> Job {
+    application(db, (1, 90), 1)
+}
+
+/// Has the only instance outgrow its node, and become healthy on the large one.
+fn moved_and_healthy() -> (Twins, Arc<Alloc>) {
+    let (mut twins, originals) = start_small(stable((1, 3_000)));
+    submit(&mut twins, unfinished((1, 5_000)));
+    play(&mut twins, &ALL, 10);
+    (twins, database_of(originals))
+}
+
+fn database_of(allocs: Vec<Arc<Alloc>>) -> Arc<Alloc> {
+    allocs.into_iter().find(|alloc| &*alloc.group == "db").expect("it runs")
+}
+
+/// Whether the client of an original is told to look for its disk on behalf of the instance's present allocation.
+fn inherits(twins: &Twins, original: &Alloc) -> bool {
+    let push = AllocWatch::default().next(&twins.cluster.state, original.node, &Dirty::Anything);
+    let mut heirs = push.expect("a first push").allocs.into_iter();
+    heirs.any(|heir| heir.index == original.index && heir.earlier.contains(&original.id))
+}
+
+/// Whether garbage collection spares an allocation if nothing happens for so many hours.
+fn is_kept_after(twins: &Twins, alloc: &Alloc, hours: i64) -> bool {
+    let mut state = State::clone(&twins.cluster.state);
+    state.now = state.now + Nanos::from_mins(60 * hours);
+    state.alloc(alloc.id).is_some_and(|alloc| Retention::new(&state).keeps_record(alloc))
+}
+
+#[test]
+fn a_revert_returns_to_the_disk_that_the_failed_version_has_outgrown() {
+    let kinds: [fn(Job) -> Job; 2] = [|job| job, as_gang];
+    for (kind, reverts) in kinds.into_iter().flat_map(|kind| [(kind, true), (kind, false)]) {
+        let version = |mhz| kind(if reverts { reverting(database((1, mhz))) } else { database((1, mhz)) });
+        let (mut twins, originals) = start_small(version(3_000));
+        let moved = release(&mut twins, version(5_000));
+        assert_eq!(moved[0].node, node_id(3));
+        twins.end(&moved[0], true);
+        fail(&mut twins);
+        assert_eq!(need(&twins, &originals[0]), Some(DiskNeed::Local));
+
+        if !reverts {
+            submit(&mut twins, version(3_000));
+        }
+        assert!(inherits(&twins, &originals[0]), "{}", twins.cluster.show("app"));
+        play(&mut twins, &ALL, 60);
+        assert_eq!((databases(&twins), need(&twins, &originals[0])), (vec![2], None));
+    }
+}
+
+#[test]
+fn a_revert_returns_although_it_could_be_updated_in_place() {
+    let (mut twins, originals) = start_small(stable((1, 3_000)));
+    submit(&mut twins, pinned(unfinished((1, 3_000)), 3));
+    play(&mut twins, &ALL, 10);
+    submit(&mut twins, stable((1, 3_000)));
+    assert!(inherits(&twins, &database_of(originals)), "{}", twins.cluster.show("app"));
+}
+
+#[test]
+fn another_version_returns_only_if_the_instance_was_never_healthy_on_its_new_disk() {
+    let (mut twins, originals) = start_small(database((1, 3_000)));
+    let moved = release(&mut twins, database((1, 5_000)));
+    twins.end(&moved[0], true);
+    release(&mut twins, database((1, 3_500)));
+    assert!(inherits(&twins, &originals[0]), "{}", twins.cluster.show("app"));
+
+    let (mut twins, _) = moved_and_healthy();
+    assert_eq!(release(&mut twins, stable((1, 3_500)))[0].node, node_id(3));
+}
+
+#[test]
+fn the_room_at_the_earlier_disk_is_held_for_auto_revert() {
+    let (mut twins, _) = start_small(reverting(stable((1, 3_000))));
+    register(&mut twins.cluster, pinned(sized("rival", (1, 2_000)), 1), 9_000);
+    submit(&mut twins, reverting(unfinished((1, 5_000))));
+    play(&mut twins, &ALL, 100);
+    fail(&mut twins).expect("it is active");
+    play(&mut twins, &ALL, 60);
+    assert_eq!(databases(&twins), [2]);
+}
+
+#[test]
+fn an_instance_keeps_its_new_disk_if_the_earlier_node_is_full_or_closed() {
+    let obstacles: [fn(&mut Twins); 2] = [
+        |twins| twins.drain(node_id(1), true),
+        |twins| register(&mut twins.cluster, pinned(sized("rival", (1, 2_000)), 1), 9_000),
+    ];
+    for obstacle in obstacles {
+        let (mut twins, _) = moved_and_healthy();
+        obstacle(&mut twins);
+        assert_eq!(release(&mut twins, stable((1, 3_000)))[0].node, node_id(3));
+    }
+}
+
+#[test]
+fn a_sibling_that_has_grown_into_its_room_goes_back_first() {
+    for crashes in [false, true] {
+        let (mut twins, _) = start_small(database((2, 1_900)));
+        submit(&mut twins, application((2, 3_000), (1, 20_000), 0));
+        play(&mut twins, &ALL, 20);
+        let moved = database_of(twins.live());
+        assert_ne!(moved.node, node_id(1));
+        if crashes {
+            twins.end(&moved, true);
+        }
+
+        submit(&mut twins, database((2, 1_900)));
+        let running =
+            twins.live().iter().filter(|alloc| &*alloc.group == "db" && !alloc.tasks.is_empty()).count();
+        assert_eq!(running, usize::from(!crashes), "{}", twins.cluster.show("app"));
+        play(&mut twins, &ALL, 100);
+        assert_eq!(databases(&twins), [2, 2]);
+    }
+}
+
+#[test]
+fn another_group_that_has_taken_its_room_leaves_it_again() {
+    let (mut twins, _) = start_small(application((1, 3_000), (1, 500), 0));
+    let mut job = application((1, 5_000), (1, 3_500), 0);
+    job.task_groups[1].constraints = pinned(job.clone(), 1).task_groups[0].constraints.clone();
+    let moved = release(&mut twins, job);
+    twins.recover(&moved[0]);
+
+    submit(&mut twins, application((1, 3_000), (1, 500), 0));
+    play(&mut twins, &ALL, 100);
+    assert_eq!((databases(&twins), last_deployment(&twins)), (vec![2], (2, DeploymentStatus::Successful)));
+}
+
+#[test]
+fn the_earlier_disk_is_given_up_after_a_success_or_a_stop() {
+    let ends: [fn(&mut Twins); 2] = [promote, Twins::stop];
+    for end in ends {
+        let (mut twins, original) = moved_and_healthy();
+        assert!(is_kept_after(&twins, &original, 0));
+        end(&mut twins);
+        play(&mut twins, &ALL, 60);
+        assert_eq!((is_kept_after(&twins, &original, 0), need(&twins, &original)), (false, None));
+    }
+}
+
+#[test]
+fn the_earlier_disk_is_given_up_after_a_day_of_running_but_not_of_being_down() {
+    let (mut twins, original) = moved_and_healthy();
+    assert_eq!([23, 25].map(|hours| is_kept_after(&twins, &original, hours)), [true, false]);
+    twins.end(&database_of(twins.live()), true);
+    assert!(is_kept_after(&twins, &original, 100));
+}
+
+#[test]
+fn a_revert_waits_for_an_earlier_node_that_has_just_fallen_silent() {
+    let (mut twins, _) = moved_and_healthy();
+    play(&mut twins, &[2, 3], 5);
+    assert!(!twins.node(node_id(1)).is_ready());
+    submit(&mut twins, stable((1, 3_000)));
+    play(&mut twins, &ALL, 60);
+    assert_eq!(databases(&twins), [2]);
+}
+
+#[test]
+fn an_update_in_place_does_not_make_a_healthy_instance_go_back() {
+    let (mut twins, _) = moved_and_healthy();
+    twins.job.meta.insert("owner".to_owned(), "storage".to_owned());
+    twins.submit();
+    assert_eq!(release(&mut twins, stable((1, 3_500)))[0].node, node_id(3));
+}
+
+#[test]
+fn a_version_that_merely_allows_the_earlier_node_again_is_no_revert() {
+    let (mut twins, _) = start_small(pinned(stable((1, 3_000)), 1));
+    submit(&mut twins, pinned(unfinished((1, 3_000)), 3));
+    play(&mut twins, &ALL, 10);
+    let moved = database_of(twins.live());
+    submit(&mut twins, stable((1, 3_000)));
+    assert_eq!(database_of(twins.live()).id, moved.id);
+}
+
+#[test]
+fn an_heir_finds_the_disk_to_which_it_was_sent_before_its_predecessor_was_known_to_run() {
+    let (mut twins, originals) = start(database((1, 3_000)));
+    twins.drain(node_id(1), true);
+    ping(&mut twins);
+    twins.end(&originals[0], false);
+    let moved = database_of(twins.live());
+    twins.drain(node_id(1), false);
+    ping(&mut twins);
+    twins.edit();
+    twins.recover(&moved);
+    assert!(inherits(&twins, &originals[0]), "{}", twins.cluster.show("app"));
+}

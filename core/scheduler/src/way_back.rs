@@ -1,0 +1,171 @@
+//! Whether a version takes an instance back to its [earlier disk](state::storage::EarlierDisk), and who has to make way there.
+
+use std::sync::Arc;
+
+use model::{Alloc, Job, Node, NodeId, TaskGroup, needs_replacement};
+use state::State;
+use state::storage::EarlierDisk;
+
+use crate::assign::{has_room, take_room};
+use crate::feasible::{DistinctHosts, GroupFilter, in_scope};
+use crate::growth::{changes_ports, disk_holders, is_dropped, is_replaced, needs_less};
+use crate::usage::{Claim, NodeUse};
+
+/// The return of one instance.
+pub(crate) struct WayBack<'a> {
+    /// The allocation that has the disk.
+    pub(crate) holder: &'a Arc<Alloc>,
+    pub(crate) node: &'a Node,
+    /// Whether the version restores the stable one.
+    pub(crate) is_rollback: bool,
+    group: &'a TaskGroup,
+    job: &'a Job,
+}
+
+impl<'a> WayBack<'a> {
+    /// Returns that of the instance whose newest allocation is `last`, if the node will have room for the version `job`.
+    pub(crate) fn find(state: &'a State, job: &'a Job, last: &Alloc) -> Option<Self> {
+        let way = Self::wanted(state, job, last)?;
+        (way.node.is_ready() && way.will_fit(state)).then_some(way)
+    }
+
+    /// Like [`Self::find`], whatever the status of the node and the room on it. A rollback goes back, and so does any other new version of
+    /// an instance that has not become healthy since it left.
+    pub(crate) fn wanted(state: &'a State, job: &'a Job, last: &Alloc) -> Option<Self> {
+        let EarlierDisk { holder, elsewhere } = state.earlier_disk(last)?;
+        let group = job.group(&last.group)?;
+        let node = state.node(holder.node).filter(|node| node.eligible && in_scope(job, node))?;
+
+        let stable = state.last_stable(&job.key(), job.version + 1);
+        let is_rollback = stable.is_some_and(|stable| restores(job, stable, group));
+        // An update in place erases the verdict.
+        let may_have_been_healthy =
+            |alloc: &Alloc| alloc.verdict() == Some(true) || alloc.was_updated_in_place();
+        let is_unproven = elsewhere.iter().any(|alloc| !alloc.deployment.is_none())
+            && !elsewhere.iter().any(|alloc| may_have_been_healthy(alloc));
+        let returns = (is_rollback || is_unproven)
+            && elsewhere.iter().all(|alloc| alloc.job.version != job.version)
+            && group.has_fixed_disk()
+            && group.sticky_volumes().next().is_none()
+            && GroupFilter::new(job, group).reason_alone(node, last.index).is_none();
+        returns.then_some(Self { holder, node, is_rollback, group, job })
+    }
+
+    /// Whether it fits once the job's earlier versions have gone, beside the instances that have older data there.
+    fn will_fit(&self, state: &State) -> bool {
+        let (outdated, mut lasting): (Vec<_>, Vec<_>) =
+            self.neighbours(state).partition(|alloc| is_replaced(self.job, alloc));
+        lasting.retain(|alloc| !alloc.is_terminal());
+        let mut used = NodeUse::default();
+        lasting.iter().for_each(|alloc| used.add(&Claim::of(alloc)));
+
+        for alloc in outdated {
+            if let Some(group) = self.staying_group(state, alloc) {
+                take_room(self.node, &mut used, group, alloc.index);
+                lasting.push(alloc);
+            }
+        }
+        !lasting.iter().any(|alloc| self.cannot_join(alloc))
+            && has_room(self.node, &mut used, self.group, self.holder.index)
+    }
+
+    /// Returns the outdated allocations with disks that have to be replaced before it fits. Others make way in steps of their own.
+    pub(crate) fn in_the_way(&self, state: &'a State) -> Vec<&'a Arc<Alloc>> {
+        let has_disk = |alloc: &Alloc| {
+            let is_plain = !is_dropped(self.job, alloc) && !alloc.is_canary() && alloc.gang().is_none();
+            is_plain && self.job.group(&alloc.group).is_some_and(TaskGroup::has_fixed_disk)
+        };
+        let live = self.neighbours(state).filter(|alloc| !alloc.is_terminal());
+        let (mut outdated, lasting): (Vec<_>, Vec<_>) = live.partition(|alloc| is_replaced(self.job, alloc));
+        outdated.retain(|alloc| has_disk(alloc));
+        let mut used = NodeUse::default();
+        lasting.iter().chain(&outdated).for_each(|alloc| used.add(&Claim::of(alloc)));
+
+        let mut leaving = Vec::new();
+        for alloc in outdated {
+            let new = self.staying_group(state, alloc);
+            let frees_room = new.zip(alloc.task_group()).is_none_or(|(new, old)| needs_less(new, old))
+                || changes_ports(self.job, alloc);
+            if self.cannot_join(alloc)
+                || (frees_room && !has_room(self.node, &mut used, self.group, self.holder.index))
+            {
+                used.remove(&Claim::of(alloc));
+                if let Some(new) = new {
+                    take_room(self.node, &mut used, new, alloc.index);
+                }
+                leaving.push(alloc);
+            }
+        }
+        leaving
+    }
+
+    /// Returns the new group of an outdated neighbour that keeps its place. One that has come during the update yields to the older disk.
+    fn staying_group(&self, state: &State, alloc: &Alloc) -> Option<&'a TaskGroup> {
+        let stays = !is_dropped(self.job, alloc) && !alloc.is_canary() && state.earlier_disk(alloc).is_none();
+        self.job.group(&alloc.group).filter(|group| stays && group.has_local_data())
+    }
+
+    /// Whether `distinct_hosts` keeps it away from a neighbour.
+    fn cannot_join(&self, alloc: &Alloc) -> bool {
+        alloc.job.is_version_of(self.job)
+            && match DistinctHosts::of(self.job, self.group) {
+                DistinctHosts::Off => false,
+                DistinctHosts::Group => alloc.group == self.holder.group,
+                DistinctHosts::Job => true,
+            }
+    }
+
+    /// Returns the allocations of other instances on the node that run or await their replacement.
+    fn neighbours<'s>(&self, state: &'s State) -> impl Iterator<Item = &'s Arc<Alloc>> {
+        let is_own = |alloc: &Alloc| {
+            (&alloc.group, alloc.index) == (&self.holder.group, self.holder.index)
+                && alloc.job.is_version_of(self.job)
+        };
+        let is_wanted =
+            |alloc: &Alloc| !alloc.desired.is_terminal() && (!alloc.is_terminal() || alloc.next.is_none());
+        state.allocs_on_node(self.node.id).filter(move |alloc| is_wanted(alloc) && !is_own(alloc))
+    }
+}
+
+/// Whether a group of `job` runs the same, under the same rules for nodes, as in the version `stable`.
+fn restores(job: &Job, stable: &Job, group: &TaskGroup) -> bool {
+    let has_same_constraints = |old: &TaskGroup| {
+        old.constraints == group.constraints
+            && old.tasks.iter().zip(&*group.tasks).all(|(old, new)| old.constraints == new.constraints)
+    };
+    !needs_replacement(stable, job, &group.name)
+        && (&stable.constraints, &stable.datacenters, &stable.node_pool)
+            == (&job.constraints, &job.datacenters, &job.node_pool)
+        && stable.group(&group.name).is_some_and(has_same_constraints)
+}
+
+/// The nodes that the next allocation of an instance tries before any other.
+pub(crate) struct Homes {
+    pub(crate) preferred: Option<NodeId>,
+    pub(crate) second_choice: Option<NodeId>,
+}
+
+impl Homes {
+    pub(crate) fn of(
+        state: &State,
+        job: &Job,
+        group: &TaskGroup,
+        index: u32,
+        previous: Option<&Alloc>,
+    ) -> Self {
+        let present = state.preferred_node(job, group, index, previous);
+        let last = previous.filter(|last| last.index == index);
+        let earlier = last.and_then(|last| state.earlier_disk(last)).map(|disk| disk.holder.node);
+        if earlier.and(last).is_some_and(|last| WayBack::find(state, job, last).is_some()) {
+            Self { preferred: earlier, second_choice: present }
+        } else {
+            Self { preferred: present, second_choice: earlier }
+        }
+    }
+}
+
+/// Returns the allocations that have the earlier disks of a job's instances.
+pub(crate) fn earlier_holders(state: &State, job: &Job) -> Vec<Arc<Alloc>> {
+    let instances = disk_holders(state, job);
+    instances.iter().filter_map(|last| state.earlier_disk(last)).map(|disk| Arc::clone(disk.holder)).collect()
+}
