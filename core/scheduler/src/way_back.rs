@@ -9,6 +9,7 @@ use state::storage::EarlierDisk;
 use crate::assign::{has_room, take_room};
 use crate::feasible::{DistinctHosts, GroupFilter, in_scope};
 use crate::growth::{changes_ports, disk_holders, is_dropped, is_replaced, needs_less};
+use crate::reconcile::{Taint, is_auto_revert, taint};
 use crate::usage::{Claim, NodeUse};
 
 /// The return of one instance.
@@ -26,12 +27,12 @@ impl<'a> WayBack<'a> {
     /// Returns that of the instance whose newest allocation is `last`, if the node will have room for the version `job`.
     pub(crate) fn find(state: &'a State, job: &'a Job, last: &Alloc) -> Option<Self> {
         let way = Self::wanted(state, job, last)?;
-        (way.node.is_ready() && way.will_fit(state)).then_some(way)
+        ((way.node.is_ready() || way.is_awaited(state)) && way.will_fit(state)).then_some(way)
     }
 
     /// Like [`Self::find`], whatever the status of the node and the room on it. A rollback goes back, and so does any other new version of
     /// an instance that has not become healthy since it left.
-    pub(crate) fn wanted(state: &'a State, job: &'a Job, last: &Alloc) -> Option<Self> {
+    fn wanted(state: &'a State, job: &'a Job, last: &Alloc) -> Option<Self> {
         let EarlierDisk { holder, elsewhere } = state.earlier_disk(last)?;
         let group = job.group(&last.group)?;
         let node = state.node(holder.node).filter(|node| node.eligible && in_scope(job, node))?;
@@ -49,6 +50,11 @@ impl<'a> WayBack<'a> {
             && group.sticky_volumes().next().is_none()
             && GroupFilter::new(job, group).reason_alone(node, last.index).is_none();
         returns.then_some(Self { holder, node, is_rollback, group, job })
+    }
+
+    /// Whether the node has just fallen silent, so that the instance has to wait for it.
+    pub(crate) fn is_awaited(&self, state: &State) -> bool {
+        taint(state, self.holder) == Taint::Awaited
     }
 
     /// Whether it fits once the job's earlier versions have gone, beside the instances that have older data there.
@@ -69,8 +75,9 @@ impl<'a> WayBack<'a> {
             && has_room(self.node, &mut used, self.group, self.holder.index)
     }
 
-    /// Returns the outdated allocations with disks that have to be replaced before it fits. Others make way in steps of their own.
-    pub(crate) fn in_the_way(&self, state: &'a State) -> Vec<&'a Arc<Alloc>> {
+    /// Returns the outdated allocations with disks that have to be replaced before it fits, beside the `others` that return to its node.
+    /// Allocations without disks make way in steps of their own.
+    pub(crate) fn in_the_way(&self, state: &'a State, others: &[Self]) -> Vec<&'a Arc<Alloc>> {
         let has_disk = |alloc: &Alloc| {
             let is_plain = !is_dropped(self.job, alloc) && !alloc.is_canary() && alloc.gang().is_none();
             is_plain && self.job.group(&alloc.group).is_some_and(TaskGroup::has_fixed_disk)
@@ -81,14 +88,19 @@ impl<'a> WayBack<'a> {
         let mut used = NodeUse::default();
         lasting.iter().chain(&outdated).for_each(|alloc| used.add(&Claim::of(alloc)));
 
+        let all_fit = |used: &NodeUse| {
+            let mut used = used.clone();
+            others
+                .iter()
+                .chain([self])
+                .all(|way| take_room(self.node, &mut used, way.group, way.holder.index))
+        };
         let mut leaving = Vec::new();
         for alloc in outdated {
             let new = self.staying_group(state, alloc);
             let frees_room = new.zip(alloc.task_group()).is_none_or(|(new, old)| needs_less(new, old))
                 || changes_ports(self.job, alloc);
-            if self.cannot_join(alloc)
-                || (frees_room && !has_room(self.node, &mut used, self.group, self.holder.index))
-            {
+            if self.cannot_join(alloc) || (frees_room && !all_fit(&used)) {
                 used.remove(&Claim::of(alloc));
                 if let Some(new) = new {
                     take_room(self.node, &mut used, new, alloc.index);
@@ -164,8 +176,13 @@ impl Homes {
     }
 }
 
-/// Returns the allocations that have the earlier disks of a job's instances.
-pub(crate) fn earlier_holders(state: &State, job: &Job) -> Vec<Arc<Alloc>> {
-    let instances = disk_holders(state, job);
-    instances.iter().filter_map(|last| state.earlier_disk(last)).map(|disk| Arc::clone(disk.holder)).collect()
+/// Returns the allocations with the earlier disks to which `auto_revert` would take the instances of `job`, or is taking them.
+pub(crate) fn earlier_holders(state: &State, job: &Job, stable: &Job) -> Vec<Arc<Alloc>> {
+    let target = if is_auto_revert(state, job) { job } else { stable };
+    let instances = disk_holders(state, target);
+    instances
+        .iter()
+        .filter_map(|last| WayBack::wanted(state, target, last))
+        .map(|way| Arc::clone(way.holder))
+        .collect()
 }

@@ -11,6 +11,7 @@ use state::storage::Retention;
 use testkit::node_id;
 
 use crate::farm::pinned;
+use crate::reference::{Random, seeds};
 use crate::resizes::{application, databases, promote, sized, submit};
 use crate::returns::{last_deployment, play};
 use crate::reverts::{as_gang, database, fail, reverting, start};
@@ -243,4 +244,43 @@ fn an_heir_finds_the_disk_to_which_it_was_sent_before_its_predecessor_was_known_
     twins.edit();
     twins.recover(&moved);
     assert!(inherits(&twins, &originals[0]), "{}", twins.cluster.show("app"));
+}
+
+/// Has the instances of one node grow, fails some of those that move, and reverts. Returns whether any had moved.
+fn reverts_to_the_first_node(seed: u64) -> bool {
+    let mut random = Random(seed);
+    let count = 1 + random.up_to(4).cast_signed();
+    let old = 4_000 / count;
+    let new = old + 100 * random.up_to(15).cast_signed();
+    let (mut twins, _) = start_small(database((count, old)));
+    submit(&mut twins, application((count, new), (1, 20_000), 0));
+    play(&mut twins, &ALL, random.up_to(20).cast_signed());
+
+    let moved: Vec<_> = twins.live().into_iter().filter(|alloc| alloc.node != node_id(1)).collect();
+    for alloc in moved.iter().filter(|_| random.up_to(2) == 1) {
+        ping(&mut twins);
+        twins.end(alloc, true);
+    }
+    submit(&mut twins, database((count, old)));
+    play(&mut twins, &ALL, 150);
+    let back = twins.live().iter().filter(|alloc| (alloc.node, alloc.job.version) == (node_id(1), 2)).count();
+    assert_eq!(i64::try_from(back), Ok(count), "seed {seed}, to {new} MHz: {}", twins.cluster.show("app"));
+    !moved.is_empty()
+}
+
+#[test]
+fn generated_reverts_take_every_instance_back() {
+    let moved = seeds().filter(|seed| reverts_to_the_first_node(*seed)).count();
+    assert!(moved * 2 > seeds().count(), "instances moved in only {moved} releases");
+}
+
+#[test]
+fn a_revert_that_could_be_in_place_waits_for_a_silent_node_too() {
+    let (mut twins, _) = start_small(stable((1, 3_000)));
+    submit(&mut twins, pinned(unfinished((1, 3_000)), 3));
+    play(&mut twins, &ALL, 10);
+    play(&mut twins, &[2, 3], 5);
+    submit(&mut twins, stable((1, 3_000)));
+    play(&mut twins, &ALL, 60);
+    assert_eq!(databases(&twins), [2]);
 }

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use model::{Constraint, Job, NodeId, Operator, Share};
 use state::columns::FreeGroup;
 
-use super::GangRequest;
+use super::{GangRequest, Member};
 use crate::cluster::Cluster;
 use crate::feasible::{DistinctHosts, Target};
 use crate::place::{Placer, Verdict, importance_floor};
@@ -27,7 +27,7 @@ pub(crate) struct Domain {
     pub(crate) may_fit_empty: bool,
     /// No victim on its nodes is less important.
     pub(crate) importance_floor: Importance,
-    /// The members whose data is there.
+    /// The weight of the members whose data is there. A second choice counts half.
     pub(crate) homes: u64,
 }
 
@@ -143,8 +143,12 @@ fn survey(
             places.free += times(has.minus(cluster.used(row)), ask, free_devices, devices).clamp(1, per_node);
         }
     }
-    for value in gang.members.iter().filter_map(|member| value_of(member.request.preferred?)) {
-        values.entry(value).and_modify(|places| places.homes += 1);
+    for Member { request, .. } in &gang.members {
+        for (node, weight) in [(request.preferred, 2), (request.second_choice, 1)] {
+            if let Some(value) = node.and_then(value_of) {
+                values.entry(value).and_modify(|places| places.homes += weight);
+            }
+        }
     }
     placer.close(gang.job, group);
     values

@@ -65,9 +65,7 @@ impl Growth {
         if scope.eval.role == Some(QueueRole::Yield) {
             return;
         }
-        for alloc in in_way_of_returns(scope, outcomes) {
-            replace_at_once(scope, outcomes, &alloc);
-        }
+        make_way_for_returns(scope, outcomes);
         for Newcomer { alloc, blocked } in &self.newcomers {
             if blocked.iter().any(|older| outcomes.iter().any(|outcome| outcome.replaces(older))) {
                 replace_at_once(scope, outcomes, alloc);
@@ -127,14 +125,28 @@ impl Growth {
     }
 }
 
-/// Returns the allocations that are in the way of the instances which a rollback now places at their earlier disks.
-fn in_way_of_returns(scope: &Scope<'_>, outcomes: &[GroupOutcome]) -> Vec<Arc<Alloc>> {
+/// Replaces the allocations that are in the way of the instances which a rollback now places at their earlier disks.
+fn make_way_for_returns(scope: &Scope<'_>, outcomes: &mut [GroupOutcome]) {
     let Scope { snapshot, job, .. } = *scope;
     let updated = outcomes.iter().flat_map(|outcome| &outcome.destructive).map(|(_, alloc)| alloc);
     let placed = outcomes.iter().flat_map(|outcome| &outcome.place);
     let placed = placed.filter(|place| place.job.version == job.version).flat_map(|place| &place.previous);
-    let ways = updated.chain(placed).filter_map(|last| WayBack::find(snapshot, job, last));
-    ways.filter(|way| way.is_rollback).flat_map(|way| way.in_the_way(snapshot)).cloned().collect()
+    let way_back = |last: &Arc<Alloc>| WayBack::find(snapshot, job, last).filter(|way| way.is_rollback);
+    let mut open: Vec<_> = updated.chain(placed).filter_map(way_back).collect();
+
+    let mut by_node = BTreeMap::<NodeId, Vec<WayBack<'_>>>::new();
+    while let Some(way) = open.pop() {
+        let others = by_node.entry(way.node.id).or_default();
+        if others.iter().any(|other| other.holder.id == way.holder.id) {
+            continue;
+        }
+        for alloc in way.in_the_way(snapshot, others) {
+            replace_at_once(scope, outcomes, alloc);
+            // It may have to go back itself.
+            open.extend(way_back(alloc));
+        }
+        others.push(way);
+    }
 }
 
 fn replace_at_once(scope: &Scope<'_>, outcomes: &mut [GroupOutcome], alloc: &Arc<Alloc>) {
@@ -160,7 +172,7 @@ fn revert(scope: &Scope<'_>, stable: &Job) -> Option<(Arc<Job>, Vec<Arc<Alloc>>)
         let has_room = !alloc.is_terminal() && !is_larger(stable, alloc);
         (has_room, has_left(alloc) && alloc.verdict() == Some(true), !has_left(alloc))
     });
-    allocs.splice(..0, earlier_holders(scope.snapshot, scope.job));
+    allocs.splice(..0, earlier_holders(scope.snapshot, scope.job, stable));
     allocs.truncate(MAX_REVERTED);
     (!allocs.is_empty()).then(|| (Arc::new(Job { version: scope.job.version + 1, ..stable.clone() }), allocs))
 }

@@ -235,7 +235,7 @@ impl Placer<'_> {
 /// Returns the allocations with disks on a node that `auto_revert` may replace, each with the group that it would have then.
 fn owed_to_revert<'a>(state: &'a State, job: &Job, node: NodeId) -> Owed<'a> {
     let Some(stable) = current_revert_target(state, job) else { return Owed::new() };
-    let holders = data_holders(state, stable).into_iter().chain(earlier_holders(state, job));
+    let holders = data_holders(state, stable).into_iter().chain(earlier_holders(state, job, stable));
     let holders = holders.filter(|alloc| alloc.node == node);
     holders.filter_map(|alloc| Some((alloc.id, (stable.group(&alloc.group)?, alloc.index)))).collect()
 }

@@ -140,9 +140,10 @@ impl<'a> Step<'a> {
             doubles.chain(updates.destructive.iter().map(|alloc| (alloc, Some(alloc.index)))).collect();
         let neighbours = GrowingNeighbours::of(scope.snapshot, scope.job, self.group);
         outdated.sort_by_cached_key(|(alloc, _)| {
-            // The others may have grown into its room.
-            let goes_back = WayBack::find(scope.snapshot, scope.job, alloc).is_some();
-            (availability.condition(alloc.id), goes_back, neighbours.turn_of(alloc))
+            // Those that have stayed may have grown into the room of the ones that go back. The rest may have to yield to these.
+            let has_moved = scope.snapshot.earlier_disk(alloc).is_some();
+            let cannot_return = has_moved && WayBack::find(scope.snapshot, scope.job, alloc).is_none();
+            (availability.condition(alloc.id), has_moved, cannot_return, neighbours.turn_of(alloc))
         });
 
         let mut is_held = false;

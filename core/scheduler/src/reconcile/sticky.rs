@@ -173,8 +173,8 @@ pub(crate) fn await_silent_nodes(scope: &Scope<'_>, outcome: &mut GroupOutcome) 
                 || scope.snapshot.awaits_disk_of(scope.now, holder)
         });
         let silent = silent.or_else(|| {
-            let earlier = WayBack::wanted(scope.snapshot, scope.job, previous).map(|way| way.holder);
-            earlier.filter(|holder| taint(scope.snapshot, holder) == Taint::Awaited)
+            let way = WayBack::find(scope.snapshot, scope.job, previous);
+            way.filter(|way| way.is_awaited(scope.snapshot)).map(|way| way.holder)
         });
         awaited = awaited.or(silent);
         silent.is_some()

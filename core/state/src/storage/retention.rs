@@ -26,21 +26,29 @@ pub struct Retention<'a> {
     unclaimed: BTreeMap<JobKey, BTreeSet<AllocId>>,
     /// By job, group and name of the volume.
     volume_witnesses: BTreeMap<(JobKey, Name, String), BTreeSet<AllocId>>,
+    /// The allocations of the chains that were followed.
+    links: BTreeMap<AllocId, Link>,
+}
+
+/// The part that a replaced allocation has in its instance's return to an [earlier disk](super::EarlierDisk).
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Link {
+    /// It has that disk.
+    Holder,
+    /// Its record leads there, or will if the instance moves.
+    Record,
 }
 
 impl<'a> Retention<'a> {
     /// Has looked at nothing yet.
     #[must_use]
     pub const fn new(state: &'a State) -> Self {
-        Self { state, unclaimed: BTreeMap::new(), volume_witnesses: BTreeMap::new() }
+        Self { state, unclaimed: BTreeMap::new(), volume_witnesses: BTreeMap::new(), links: BTreeMap::new() }
     }
 
     /// Returns where an allocation's disk is still needed; none if it may be deleted once its tasks have ended.
     pub fn disk(&mut self, alloc: &Alloc) -> Option<DiskNeed> {
-        self.disk_for_heir(alloc).or_else(|| {
-            let earlier = self.state.earlier_disk(self.last_heir_on_trial(alloc)?)?;
-            (earlier.holder.id == alloc.id).then_some(DiskNeed::Local)
-        })
+        self.disk_for_heir(alloc).or_else(|| (self.link(alloc)? == Link::Holder).then_some(DiskNeed::Local))
     }
 
     /// The same for the allocation that comes next.
@@ -69,7 +77,7 @@ impl<'a> Retention<'a> {
             || self.names_volume_owner(alloc)
             || self.may_return_during_rollout(alloc)
             || self.dates_a_disk(alloc)
-            || self.leads_to_settled_disk(alloc)
+            || self.link(alloc).is_some()
     }
 
     /// Whether a dead job has to stay, because it would find data if it ran again.
@@ -131,10 +139,13 @@ impl<'a> Retention<'a> {
         (!last.is_terminal() || self.is_unclaimed(last)).then_some(last)
     }
 
-    /// An instance finds its [earlier disk](super::EarlierDisk) by such records, also if it has yet to leave that.
-    fn leads_to_settled_disk(&mut self, alloc: &Alloc) -> bool {
-        let chain = self.last_heir_on_trial(alloc).map_or_default(|last| self.state.since_settled(last));
-        chain.iter().any(|link| link.id == alloc.id)
+    fn link(&mut self, alloc: &Alloc) -> Option<Link> {
+        if !self.links.contains_key(&alloc.id) {
+            let (state, last) = (self.state, self.last_heir_on_trial(alloc)?);
+            self.links.extend(state.since_settled(last).iter().skip(1).map(|alloc| (alloc.id, Link::Record)));
+            self.links.extend(state.earlier_disk(last).map(|disk| (disk.holder.id, Link::Holder)));
+        }
+        self.links.get(&alloc.id).copied()
     }
 
     /// A failed or paused deployment places only instances that are known to have run.
