@@ -1,15 +1,14 @@
-//! Whether a version takes an instance back to its [earlier disk](state::storage::EarlierDisk), and who has to make way there.
+//! The return of an instance to its [earlier disk](state::storage::EarlierDisk): which versions take it there, and who has to make way.
 
 use std::sync::Arc;
 
-use model::{Alloc, Job, Node, NodeId, TaskGroup, needs_replacement};
+use model::{Alloc, Job, Node, NodeId, NodeStatus, TaskGroup, needs_replacement};
 use state::State;
 use state::storage::EarlierDisk;
 
 use crate::assign::{has_room, take_room};
 use crate::feasible::{DistinctHosts, GroupFilter, in_scope};
 use crate::growth::{changes_ports, disk_holders, is_dropped, is_replaced, needs_less};
-use crate::reconcile::{Taint, is_auto_revert, taint};
 use crate::usage::{Claim, NodeUse};
 
 /// The return of one instance.
@@ -27,7 +26,7 @@ impl<'a> WayBack<'a> {
     /// Returns that of the instance whose newest allocation is `last`, if the node will have room for the version `job`.
     pub(crate) fn find(state: &'a State, job: &'a Job, last: &Alloc) -> Option<Self> {
         let way = Self::wanted(state, job, last)?;
-        ((way.node.is_ready() || way.is_awaited(state)) && way.will_fit(state)).then_some(way)
+        ((way.node.is_ready() || way.is_awaited()) && way.will_fit(state)).then_some(way)
     }
 
     /// Like [`Self::find`], whatever the status of the node and the room on it. A rollback goes back, and so does any other new version of
@@ -53,8 +52,8 @@ impl<'a> WayBack<'a> {
     }
 
     /// Whether the node has just fallen silent, so that the instance has to wait for it.
-    pub(crate) fn is_awaited(&self, state: &State) -> bool {
-        taint(state, self.holder) == Taint::Awaited
+    pub(crate) fn is_awaited(&self) -> bool {
+        self.node.status == NodeStatus::Disconnected && self.node.awaited
     }
 
     /// Whether it fits once the job's earlier versions have gone, beside the instances that have older data there.
@@ -176,9 +175,8 @@ impl Homes {
     }
 }
 
-/// Returns the allocations with the earlier disks to which `auto_revert` would take the instances of `job`, or is taking them.
-pub(crate) fn earlier_holders(state: &State, job: &Job, stable: &Job) -> Vec<Arc<Alloc>> {
-    let target = if is_auto_revert(state, job) { job } else { stable };
+/// Returns the allocations with the earlier disks to which the version `target` would take its instances.
+pub(crate) fn earlier_holders(state: &State, target: &Job) -> Vec<Arc<Alloc>> {
     let instances = disk_holders(state, target);
     instances
         .iter()

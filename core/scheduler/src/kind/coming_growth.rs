@@ -13,8 +13,8 @@ use state::tables::is_tied_to_node;
 use crate::growth::{changes_ports, data_holders, disk_holders, has_mixed_groups, is_larger, will_grow};
 use crate::newcomers::{Newcomer, newcomers};
 use crate::place::Placer;
-use crate::reconcile::{GroupOutcome, Scope, revert_target};
-use crate::way_back::{WayBack, earlier_holders};
+use crate::reconcile::{GroupOutcome, Scope, earlier_holders_of_revert, revert_target};
+use crate::way_back::WayBack;
 
 /// The instances whose room is kept at a time. Each costs every placement of the job a look at its node.
 const MAX_INSTANCES: usize = 32;
@@ -172,7 +172,7 @@ fn revert(scope: &Scope<'_>, stable: &Job) -> Option<(Arc<Job>, Vec<Arc<Alloc>>)
         let has_room = !alloc.is_terminal() && !is_larger(stable, alloc);
         (has_room, has_left(alloc) && alloc.verdict() == Some(true), !has_left(alloc))
     });
-    allocs.splice(..0, earlier_holders(scope.snapshot, scope.job, stable));
+    allocs.splice(..0, earlier_holders_of_revert(scope.snapshot, scope.job, stable));
     allocs.truncate(MAX_REVERTED);
     (!allocs.is_empty()).then(|| (Arc::new(Job { version: scope.job.version + 1, ..stable.clone() }), allocs))
 }

@@ -18,9 +18,8 @@ use crate::assign::take_room;
 use crate::growth::{data_holders, is_dropped, is_larger, is_replaced};
 use crate::held_room::{usable_holds, yields_to};
 use crate::newcomers::Newcomer;
-use crate::reconcile::{current_revert_target, is_auto_revert};
+use crate::reconcile::{current_revert_target, earlier_holders_of_revert, is_auto_revert};
 use crate::usage::NodeUse;
-use crate::way_back::earlier_holders;
 
 /// The version that would restore the job's stable one, and where a plan leaves the instances that it would replace.
 #[derive(Debug, Clone)]
@@ -235,7 +234,8 @@ impl Placer<'_> {
 /// Returns the allocations with disks on a node that `auto_revert` may replace, each with the group that it would have then.
 fn owed_to_revert<'a>(state: &'a State, job: &Job, node: NodeId) -> Owed<'a> {
     let Some(stable) = current_revert_target(state, job) else { return Owed::new() };
-    let holders = data_holders(state, stable).into_iter().chain(earlier_holders(state, job, stable));
+    let holders =
+        data_holders(state, stable).into_iter().chain(earlier_holders_of_revert(state, job, stable));
     let holders = holders.filter(|alloc| alloc.node == node);
     holders.filter_map(|alloc| Some((alloc.id, (stable.group(&alloc.group)?, alloc.index)))).collect()
 }

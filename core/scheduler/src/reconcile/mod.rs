@@ -39,6 +39,6 @@ pub(crate) use held::{reconcile_held, reconcile_held_gang};
 pub(crate) use outcome::{GangStart, GroupOutcome, PendingPlacement, Stop};
 pub(crate) use place::{departed, fallback_version, version_to_resume};
 pub(crate) use scope::Scope;
-pub(crate) use sticky::{UnclaimedDisks, await_silent_nodes};
+pub(crate) use sticky::{UnclaimedDisks, await_silent_nodes, earlier_holders_of_revert};
 pub(crate) use taint::{Taint, has_started, is_given_up, present_lost_after, taint};
 pub use verdicts::{excused_instances, healthy_instances, last_wait_for_client};

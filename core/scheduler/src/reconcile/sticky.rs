@@ -11,12 +11,13 @@ use state::State;
 use state::availability::was_unknown;
 use state::storage::{Retention, longest_wait_for_disk, took_over_at, unclaimed_disks};
 
+use super::deployments::is_auto_revert;
 use super::disconnect::{is_unreplaced, was_away};
 use super::outcome::{GroupOutcome, Note, PendingPlacement, Stop};
 use super::scope::Scope;
 use super::taint::{Taint, taint};
 use super::verdicts::only_scales;
-use crate::way_back::WayBack;
+use crate::way_back::{WayBack, earlier_holders};
 
 /// The most disks whose nodes a group's placements avoid. Each of them is scored anew for every placement.
 const MAX_RESERVED: usize = 256;
@@ -174,7 +175,7 @@ pub(crate) fn await_silent_nodes(scope: &Scope<'_>, outcome: &mut GroupOutcome) 
         });
         let silent = silent.or_else(|| {
             let way = WayBack::find(scope.snapshot, scope.job, previous);
-            way.filter(|way| way.is_awaited(scope.snapshot)).map(|way| way.holder)
+            way.filter(WayBack::is_awaited).map(|way| way.holder)
         });
         awaited = awaited.or(silent);
         silent.is_some()
@@ -245,4 +246,9 @@ fn last_wait_for_return(state: &State, now: Timestamp, holder: &Alloc) -> Option
     } else {
         state.node(holder.node).map(|node| node.status_updated_at)
     }
+}
+
+/// Returns the allocations with the earlier disks to which `auto_revert` would take the instances of `job`, or is taking them.
+pub(crate) fn earlier_holders_of_revert(state: &State, job: &Job, stable: &Job) -> Vec<Arc<Alloc>> {
+    earlier_holders(state, if is_auto_revert(state, job) { job } else { stable })
 }
