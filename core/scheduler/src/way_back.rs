@@ -1,4 +1,4 @@
-//! The return of an instance to its [earlier disk](state::storage::EarlierDisk): which versions take it there, and who has to make way.
+//! The return of an instance to its disk in a rollback, or to an [earlier one](state::storage::EarlierDisk), and who has to make way there.
 
 use std::sync::Arc;
 
@@ -8,7 +8,9 @@ use state::storage::EarlierDisk;
 
 use crate::assign::{has_room, take_room};
 use crate::feasible::{DistinctHosts, GroupFilter, in_scope};
-use crate::growth::{changes_ports, disk_holders, is_dropped, is_replaced, needs_less};
+use crate::growth::{
+    changes_ports, disk_holders, is_dropped, is_larger, is_replaced, is_replaced_in_steps, needs_less,
+};
 use crate::usage::{Claim, NodeUse};
 
 /// The return of one instance.
@@ -29,15 +31,33 @@ impl<'a> WayBack<'a> {
         ((way.node.is_ready() || way.is_awaited()) && way.will_fit(state)).then_some(way)
     }
 
+    /// Returns that of a rollback, to the earlier disk or else the present one. An instance does not claim room for a disk that it began
+    /// during the update, nor if it has enough.
+    pub(crate) fn of_rollback(state: &'a State, job: &'a Job, last: &Alloc) -> Option<Self> {
+        if state.earlier_disk(last).is_some() {
+            return Self::find(state, job, last).filter(|way| way.is_rollback);
+        }
+        let group = job.group(&last.group).filter(|group| group.has_fixed_disk())?;
+        let lacks_room = last.is_terminal() || is_larger(job, last);
+        if job.stable || !lacks_room || !is_restored(state, job, group) {
+            return None;
+        }
+
+        let holder = state.lineage(last.id).last()?;
+        let node =
+            state.node(holder.node).filter(|node| node.is_ready() && suits(job, group, last.index, node))?;
+        Some(Self { holder, node, is_rollback: true, group, job }).filter(|way| way.will_fit(state))
+    }
+
     /// Like [`Self::find`], whatever the status of the node and the room on it. A rollback goes back, and so does any other new version of
     /// an instance that has not become healthy since it left.
     fn wanted(state: &'a State, job: &'a Job, last: &Alloc) -> Option<Self> {
         let EarlierDisk { holder, elsewhere } = state.earlier_disk(last)?;
         let group = job.group(&last.group)?;
-        let node = state.node(holder.node).filter(|node| node.eligible && in_scope(job, node))?;
+        let node =
+            state.node(holder.node).filter(|node| node.eligible && suits(job, group, last.index, node))?;
 
-        let stable = state.last_stable(&job.key(), job.version + 1);
-        let is_rollback = stable.is_some_and(|stable| restores(job, stable, group));
+        let is_rollback = is_restored(state, job, group);
         // An update in place erases the verdict.
         let may_have_been_healthy =
             |alloc: &Alloc| alloc.verdict() == Some(true) || alloc.was_updated_in_place();
@@ -46,8 +66,7 @@ impl<'a> WayBack<'a> {
         let returns = (is_rollback || is_unproven)
             && elsewhere.iter().all(|alloc| alloc.job.version != job.version)
             && group.has_fixed_disk()
-            && group.sticky_volumes().next().is_none()
-            && GroupFilter::new(job, group).reason_alone(node, last.index).is_none();
+            && group.sticky_volumes().next().is_none();
         returns.then_some(Self { holder, node, is_rollback, group, job })
     }
 
@@ -74,17 +93,22 @@ impl<'a> WayBack<'a> {
             && has_room(self.node, &mut used, self.group, self.holder.index)
     }
 
-    /// Returns the outdated allocations with disks that have to be replaced before it fits, beside the `others` that return to its node.
-    /// Allocations without disks make way in steps of their own.
+    /// Returns the outdated allocations that have to be rolled back before it fits, beside the `others` that return to its node.
+    /// Those that make way in steps of their own are waited for instead, except by a gang.
     pub(crate) fn in_the_way(&self, state: &'a State, others: &[Self]) -> Vec<&'a Arc<Alloc>> {
-        let has_disk = |alloc: &Alloc| {
-            let is_plain = !is_dropped(self.job, alloc) && !alloc.is_canary() && alloc.gang().is_none();
-            is_plain && self.job.group(&alloc.group).is_some_and(TaskGroup::has_fixed_disk)
+        let waits = self.job.gang_of(&self.group.name).is_none();
+        let may_go_at_once = |alloc: &Alloc| {
+            let is_awaited = waits && is_replaced_in_steps(state, self.job, alloc);
+            let group =
+                self.job.group(&alloc.group).filter(|_| !is_dropped(self.job, alloc) && !alloc.is_canary());
+            !is_awaited && group.is_some_and(|group| is_restored(state, self.job, group))
         };
         let live = self.neighbours(state).filter(|alloc| !alloc.is_terminal());
         let (mut outdated, lasting): (Vec<_>, Vec<_>) = live.partition(|alloc| is_replaced(self.job, alloc));
-        outdated.retain(|alloc| has_disk(alloc));
+        outdated.retain(|alloc| may_go_at_once(alloc));
         let mut used = NodeUse::default();
+        let returns = |alloc: &Alloc| others.iter().any(|other| other.is_of(alloc));
+        outdated.retain(|alloc| !returns(alloc));
         lasting.iter().chain(&outdated).for_each(|alloc| used.add(&Claim::of(alloc)));
 
         let all_fit = |used: &NodeUse| {
@@ -126,20 +150,27 @@ impl<'a> WayBack<'a> {
             }
     }
 
+    /// Whether an allocation belongs to its instance.
+    pub(crate) fn is_of(&self, alloc: &Alloc) -> bool {
+        (&alloc.group, alloc.index) == (&self.holder.group, self.holder.index)
+            && alloc.job.is_version_of(self.job)
+    }
+
     /// Returns the allocations of other instances on the node that run or await their replacement.
     fn neighbours<'s>(&self, state: &'s State) -> impl Iterator<Item = &'s Arc<Alloc>> {
-        let is_own = |alloc: &Alloc| {
-            (&alloc.group, alloc.index) == (&self.holder.group, self.holder.index)
-                && alloc.job.is_version_of(self.job)
-        };
         let is_wanted =
             |alloc: &Alloc| !alloc.desired.is_terminal() && (!alloc.is_terminal() || alloc.next.is_none());
-        state.allocs_on_node(self.node.id).filter(move |alloc| is_wanted(alloc) && !is_own(alloc))
+        state.allocs_on_node(self.node.id).filter(move |alloc| is_wanted(alloc) && !self.is_of(alloc))
     }
 }
 
-/// Whether a group of `job` runs the same, under the same rules for nodes, as in the version `stable`.
-fn restores(job: &Job, stable: &Job, group: &TaskGroup) -> bool {
+fn suits(job: &Job, group: &TaskGroup, index: u32, node: &Node) -> bool {
+    in_scope(job, node) && GroupFilter::new(job, group).reason_alone(node, index).is_none()
+}
+
+/// Whether a group of `job` runs the same, under the same rules for nodes, as in the last stable version.
+fn is_restored(state: &State, job: &Job, group: &TaskGroup) -> bool {
+    let Some(stable) = state.last_stable(&job.key(), job.version + 1) else { return false };
     let has_same_constraints = |old: &TaskGroup| {
         old.constraints == group.constraints
             && old.tasks.iter().zip(&*group.tasks).all(|(old, new)| old.constraints == new.constraints)

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use control::Event;
 use control::alloc_watch::{AllocWatch, Dirty};
 use model::link::DiskNeed;
-use model::{Alloc, DeploymentStatus, GANGS_ATTRIBUTE, Job, Nanos};
+use model::{Alloc, DeploymentStatus, GANGS_ATTRIBUTE, Gang, Job, Nanos, TaskGroup};
 use state::State;
 use state::storage::Retention;
 use testkit::node_id;
@@ -283,4 +283,48 @@ fn a_revert_that_could_be_in_place_waits_for_a_silent_node_too() {
     submit(&mut twins, stable((1, 3_000)));
     play(&mut twins, &ALL, 60);
     assert_eq!(databases(&twins), [2]);
+}
+
+/// A service with the sticky group `db`, and a second group that may have disks too. Bit 0 of `kinds` makes the first a gang, bit 1 the
+/// second, and bit 2 gives that disks.
+fn pair(kinds: u8, db: i64, other: (i64, i64)) -> Job {
+    let mut job = application((1, db), other, 0);
+    job.task_groups[0].gang = (kinds & 1 != 0).then(Gang::default);
+    job.task_groups[1].gang = (kinds & 2 != 0).then(Gang::default);
+    if kinds & 4 != 0 {
+        job.task_groups[1].ephemeral_disk = job.task_groups[0].ephemeral_disk.clone();
+    }
+    job
+}
+
+#[test]
+fn every_kind_of_group_gives_back_the_room_that_it_took_beside_a_disk() {
+    // The failed version of `db` is smaller, or moves.
+    for (kinds, new, crashes) in (0..8).flat_map(|kinds| {
+        [(kinds, 500, false), (kinds, 500, true), (kinds, 5_000, false), (kinds, 5_000, true)]
+    }) {
+        let (mut twins, _) = start_small(pair(kinds, 1_900, (3, 700)));
+        let mut failed = pair(kinds, new, (3, 1_100));
+        failed.task_groups[1].constraints = pinned(failed.clone(), 1).task_groups[0].constraints.clone();
+        let never_placed =
+            TaskGroup { name: "idle".to_owned(), ..sized("app", (1, 20_000)).task_groups[0].clone() };
+        failed.task_groups =
+            failed.task_groups.iter().cloned().chain([never_placed]).collect::<Vec<_>>().into();
+        submit(&mut twins, failed);
+        play(&mut twins, &ALL, 60);
+        assert!(twins.live().iter().all(|alloc| alloc.job.version == 1), "{}", twins.cluster.show("app"));
+        if crashes {
+            twins.end(&database_of(twins.live()), true);
+        }
+
+        submit(&mut twins, pair(kinds, 1_900, (3, 700)));
+        play(&mut twins, &ALL, 150);
+        let has_left = |alloc: &Arc<Alloc>| alloc.sticky_disk().is_some() && alloc.node != node_id(1);
+        assert_eq!(
+            (twins.live().into_iter().filter(has_left).count(), last_deployment(&twins)),
+            (0, (2, DeploymentStatus::Successful)),
+            "kinds {kinds:03b}, {new} MHz, crashes: {crashes}\n{}",
+            twins.cluster.show("app")
+        );
+    }
 }

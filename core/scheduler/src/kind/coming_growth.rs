@@ -7,14 +7,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::{Alloc, Deployment, GroupAsk, Job, NodeId, Plan, QueueRole, needs_replacement};
+use model::{Alloc, Deployment, GroupAsk, Job, NodeId, Plan, needs_replacement};
 use state::tables::is_tied_to_node;
 
 use crate::growth::{changes_ports, data_holders, disk_holders, has_mixed_groups, is_larger, will_grow};
 use crate::newcomers::{Newcomer, newcomers};
 use crate::place::Placer;
-use crate::reconcile::{GroupOutcome, Scope, earlier_holders_of_revert, revert_target};
-use crate::way_back::WayBack;
+use crate::reconcile::{Scope, earlier_holders_of_revert, revert_target};
 
 /// The instances whose room is kept at a time. Each costs every placement of the job a look at its node.
 const MAX_INSTANCES: usize = 32;
@@ -60,17 +59,9 @@ impl Growth {
         Self { in_rollout, in_revert, newcomers: newcomers(snapshot, job) }
     }
 
-    /// Stops the allocations without whose room an instance that a revert places now could not return to its older disk.
-    pub(super) fn make_way(&self, scope: &Scope<'_>, outcomes: &mut [GroupOutcome]) {
-        if scope.eval.role == Some(QueueRole::Yield) {
-            return;
-        }
-        make_way_for_returns(scope, outcomes);
-        for Newcomer { alloc, blocked } in &self.newcomers {
-            if blocked.iter().any(|older| outcomes.iter().any(|outcome| outcome.replaces(older))) {
-                replace_at_once(scope, outcomes, alloc);
-            }
-        }
+    /// Returns the instances that have to leave their nodes in the revert that is under way.
+    pub(super) fn newcomers(&self) -> &[Newcomer] {
+        &self.newcomers
     }
 
     /// Has the instances that a plan moves leave the others the room of the revert.
@@ -122,37 +113,6 @@ impl Growth {
             .collect();
         let waiting = self.in_rollout.iter().filter(|alloc| !placed.contains(&(&alloc.group, alloc.index)));
         waiting.take(MAX_INSTANCES).cloned().collect()
-    }
-}
-
-/// Replaces the allocations that are in the way of the instances which a rollback now places at their earlier disks.
-fn make_way_for_returns(scope: &Scope<'_>, outcomes: &mut [GroupOutcome]) {
-    let Scope { snapshot, job, .. } = *scope;
-    let updated = outcomes.iter().flat_map(|outcome| &outcome.destructive).map(|(_, alloc)| alloc);
-    let placed = outcomes.iter().flat_map(|outcome| &outcome.place);
-    let placed = placed.filter(|place| place.job.version == job.version).flat_map(|place| &place.previous);
-    let way_back = |last: &Arc<Alloc>| WayBack::find(snapshot, job, last).filter(|way| way.is_rollback);
-    let mut open: Vec<_> = updated.chain(placed).filter_map(way_back).collect();
-
-    let mut by_node = BTreeMap::<NodeId, Vec<WayBack<'_>>>::new();
-    while let Some(way) = open.pop() {
-        let others = by_node.entry(way.node.id).or_default();
-        if others.iter().any(|other| other.holder.id == way.holder.id) {
-            continue;
-        }
-        for alloc in way.in_the_way(snapshot, others) {
-            replace_at_once(scope, outcomes, alloc);
-            // It may have to go back itself.
-            open.extend(way_back(alloc));
-        }
-        others.push(way);
-    }
-}
-
-fn replace_at_once(scope: &Scope<'_>, outcomes: &mut [GroupOutcome], alloc: &Arc<Alloc>) {
-    let is_held = scope.snapshot.held_groups(&scope.eval.job).is_some_and(|held| held.contains(&alloc.group));
-    if let Some(outcome) = outcomes.iter_mut().find(|outcome| !is_held && outcome.group == alloc.group) {
-        outcome.replace_at_once(alloc, scope.job);
     }
 }
 

@@ -8,6 +8,7 @@ use state::Snapshot;
 
 use super::coming_growth::{Growth, SparedRoom};
 use super::hold::{hold_homes, hold_through_delays, next_hold};
+use super::make_way::make_way;
 use super::quota_hold::next_quota_hold;
 use super::resize::{crowded_by_old_version, defer_added_instances};
 use super::small_steps::advise_larger_steps;
@@ -104,7 +105,7 @@ fn plan(
     let created = settle(&mut deployments, eval, &job, &mut outcomes, options.now);
     let active = created.as_ref().or_else(|| deployments.active());
     let (deployment, growth) = (active.map(|active| active.id), Growth::of(&scope, active));
-    growth.make_way(&scope, &mut outcomes);
+    make_way(&scope, growth.newcomers(), &mut outcomes);
     let submitted = deployments.of_submission(eval);
     builder.plan.deployment = created;
     builder.plan.deployment_updates = deployments.updates;

@@ -7,6 +7,7 @@ mod generic;
 mod give_way;
 mod hold;
 mod later_steps;
+mod make_way;
 mod quota_hold;
 mod resize;
 mod return_home;
