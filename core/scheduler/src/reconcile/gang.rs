@@ -303,7 +303,13 @@ impl<'a> Reconciler<'a> {
         for (group, outcome) in self.gang.groups.iter().zip(&mut self.outcomes) {
             let state = deployment_state(scope, group);
             let placed = self.members.iter().filter(|alloc| *alloc.group == *group.name).count();
-            let is_healthy = state.healthy >= state.desired_total || state.healthy as usize >= placed;
+            // A second deployment of a version has only the groups that were left to update.
+            let is_exempt = scope
+                .deployment
+                .as_ref()
+                .is_some_and(|current| !current.groups.contains_key(group.name.as_str()));
+            let is_healthy =
+                is_exempt || state.healthy >= state.desired_total || state.healthy as usize >= placed;
             outcome.complete = is_quiet && outcome.in_place.is_empty() && is_healthy;
 
             let deploys = !scope.batch && group.rolling_update().is_some() && state.desired_total > 0;
