@@ -96,7 +96,7 @@ impl<'a> WayBack<'a> {
     /// Returns the outdated allocations that have to be rolled back before it fits, beside the `others` that return to its node.
     /// Those that make way in steps of their own are waited for instead, except by a gang.
     pub(crate) fn in_the_way(&self, state: &'a State, others: &[Self]) -> Vec<&'a Arc<Alloc>> {
-        let waits = self.job.gang_of(&self.group.name).is_none();
+        let waits = others.iter().chain([self]).all(|way| self.job.gang_of(&way.group.name).is_none());
         let may_go_at_once = |alloc: &Alloc| {
             let is_awaited = waits && is_replaced_in_steps(state, self.job, alloc);
             let group =

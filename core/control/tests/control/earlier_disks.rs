@@ -19,19 +19,23 @@ use crate::servers::{add, register};
 use crate::sticky_disks::need;
 use crate::twins::Twins;
 
-const ALL: [u64; 3] = [1, 2, 3];
+pub(crate) const ALL: [u64; 3] = [1, 2, 3];
 
 /// Runs a job on the first node, and adds a third one of 12,000 MHz.
 fn start_small(job: Job) -> (Twins, Vec<Arc<Alloc>>) {
     let (mut twins, originals) = start(job);
+    add_large_node(&mut twins);
+    (twins, originals)
+}
+
+pub(crate) fn add_large_node(twins: &mut Twins) {
     let mut large = testkit::node(3);
     large.resources.cpu_mhz = 12_000;
     large.attributes.insert(GANGS_ATTRIBUTE.into(), "true".into());
     add(&mut twins.cluster, 3, large);
-    (twins, originals)
 }
 
-fn ping(twins: &mut Twins) {
+pub(crate) fn ping(twins: &mut Twins) {
     twins.cluster.send(Event::Pings(ALL.map(node_id).into()));
 }
 

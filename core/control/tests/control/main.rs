@@ -44,6 +44,7 @@ mod locks;
 mod losses;
 mod mesh;
 mod missed_updates;
+mod mixed_reverts;
 mod newcomers;
 mod notices;
 mod older_pushes;

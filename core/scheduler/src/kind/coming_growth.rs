@@ -1,4 +1,4 @@
-//! The room that instances will need beside their sticky disks: to grow later in a rollout, or if `auto_revert` takes that back.
+//! The room that instances will need beside their sticky disks: to grow or return later in a rollout, or if `auto_revert` takes that back.
 //! The latter is kept beside sticky host volumes too.
 //!
 //! That room is held against other jobs. The job's other groups may need it meanwhile: they take that of the rollout only as a last
@@ -14,6 +14,7 @@ use crate::growth::{changes_ports, data_holders, disk_holders, has_mixed_groups,
 use crate::newcomers::{Newcomer, newcomers};
 use crate::place::Placer;
 use crate::reconcile::{Scope, earlier_holders_of_revert, revert_target};
+use crate::way_back::WayBack;
 
 /// The instances whose room is kept at a time. Each costs every placement of the job a look at its node.
 const MAX_INSTANCES: usize = 32;
@@ -49,10 +50,12 @@ impl Growth {
         let mut in_rollout = Vec::new();
         if has_mixed_groups(job) {
             let held = snapshot.held_groups(&scope.eval.job);
-            in_rollout = disk_holders(snapshot, job);
-            in_rollout.retain(|alloc| {
-                will_grow(job, alloc) && held.is_none_or(|held| !held.contains(&alloc.group))
-            });
+            let grows = |last: Arc<Alloc>| match WayBack::find(snapshot, job, &last) {
+                Some(way) => Some(Arc::clone(way.holder)),
+                None => will_grow(job, &last).then_some(last),
+            };
+            in_rollout.extend(disk_holders(snapshot, job).into_iter().filter_map(grows));
+            in_rollout.retain(|alloc| held.is_none_or(|held| !held.contains(&alloc.group)));
         }
 
         let in_revert = revert_target(snapshot, job, active).and_then(|stable| revert(scope, stable));

@@ -139,7 +139,8 @@ impl Writer<'_, '_> {
         waiting.len() < leaving.len()
     }
 
-    /// Places a gang unless a member has to wait for the node with its disk; the room of all members is kept then.
+    /// Places a gang unless a member has to wait for the node with its disk; the room of all members is kept then. One without
+    /// data leaves the other groups the room beside their disks if it can.
     pub(super) fn place_gang_or_wait(
         &mut self,
         gang: &GangRequest<'_>,
@@ -152,7 +153,20 @@ impl Writer<'_, '_> {
         let has_room = |tried: &Result<GangPlacement, _>| {
             tried.as_ref().ok().is_none_or(|(placed, _)| !placed.is_empty())
         };
-        self.placer.in_own_room(is_member, |placer| place_or_wait(placer, gang), has_room)
+        let attempt = |placer: &mut Placer<'_>| {
+            placer.in_own_room(is_member, |placer| place_or_wait(placer, gang), has_room)
+        };
+
+        let has_no_home = gang.members.iter().all(|member| member.request.preferred.is_none());
+        if has_no_home && !self.spared.by_node.is_empty() {
+            let before = self.placer.clone();
+            let tried = self.placer.beside_growth(&self.spared.by_node, attempt);
+            if tried.as_ref().is_ok_and(|(placed, _)| placed.len() == gang.members.len()) {
+                return tried;
+            }
+            *self.placer = before;
+        }
+        attempt(self.placer)
     }
 
     pub(super) fn place_at_home(&mut self, outcome: &GroupOutcome, place: &PendingPlacement) -> bool {

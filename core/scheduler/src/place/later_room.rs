@@ -30,10 +30,19 @@ impl Placer<'_> {
             return None;
         }
 
+        self.beside_growth(growth, |placer| placer.try_place(job, group, request))
+    }
+
+    /// Does something without preemption, and without the room that `growth` needs.
+    pub(crate) fn beside_growth<T>(
+        &mut self,
+        growth: &BTreeMap<NodeId, GroupAsk>,
+        action: impl FnOnce(&mut Self) -> T,
+    ) -> T {
         let preempts = std::mem::replace(&mut self.preempts, false);
-        let placed = self.keeping_free(growth, |placer| placer.try_place(job, group, request));
+        let result = self.keeping_free(growth, action);
         self.preempts = preempts;
-        placed
+        result
     }
 
     /// Does something as if this much more was in use on some nodes.
