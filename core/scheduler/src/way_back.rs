@@ -97,11 +97,15 @@ impl<'a> WayBack<'a> {
     /// Those that make way in steps of their own are waited for instead, except by a gang.
     pub(crate) fn in_the_way(&self, state: &'a State, others: &[Self]) -> Vec<&'a Arc<Alloc>> {
         let waits = others.iter().chain([self]).all(|way| self.job.gang_of(&way.group.name).is_none());
+        // A gang has the room of its own members in any case.
+        let is_fellow = |alloc: &Alloc| {
+            self.job.gang_of(&self.group.name).is_some_and(|gang| gang.contains(&alloc.group))
+        };
         let may_go_at_once = |alloc: &Alloc| {
             let is_awaited = waits && is_replaced_in_steps(state, self.job, alloc);
             let group =
                 self.job.group(&alloc.group).filter(|_| !is_dropped(self.job, alloc) && !alloc.is_canary());
-            !is_awaited && group.is_some_and(|group| is_restored(state, self.job, group))
+            !is_awaited && !is_fellow(alloc) && group.is_some_and(|group| is_restored(state, self.job, group))
         };
         let live = self.neighbours(state).filter(|alloc| !alloc.is_terminal());
         let (mut outdated, lasting): (Vec<_>, Vec<_>) = live.partition(|alloc| is_replaced(self.job, alloc));
@@ -169,7 +173,7 @@ fn suits(job: &Job, group: &TaskGroup, index: u32, node: &Node) -> bool {
 }
 
 /// Whether a group of `job` runs the same, under the same rules for nodes, as in the last stable version.
-fn is_restored(state: &State, job: &Job, group: &TaskGroup) -> bool {
+pub(crate) fn is_restored(state: &State, job: &Job, group: &TaskGroup) -> bool {
     let Some(stable) = state.last_stable(&job.key(), job.version + 1) else { return false };
     let has_same_constraints = |old: &TaskGroup| {
         old.constraints == group.constraints

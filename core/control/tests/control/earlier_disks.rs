@@ -301,6 +301,12 @@ fn pair(kinds: u8, db: i64, other: (i64, i64)) -> Job {
     job
 }
 
+/// Keeps the deployment of a version from succeeding.
+fn with_unplaceable_group(job: Job) -> Job {
+    let group = TaskGroup { name: "idle".to_owned(), ..sized("app", (1, 20_000)).task_groups[0].clone() };
+    Job { task_groups: job.task_groups.iter().cloned().chain([group]).collect::<Vec<_>>().into(), ..job }
+}
+
 #[test]
 fn every_kind_of_group_gives_back_the_room_that_it_took_beside_a_disk() {
     // The failed version of `db` is smaller, or moves.
@@ -310,11 +316,7 @@ fn every_kind_of_group_gives_back_the_room_that_it_took_beside_a_disk() {
         let (mut twins, _) = start_small(pair(kinds, 1_900, (3, 700)));
         let mut failed = pair(kinds, new, (3, 1_100));
         failed.task_groups[1].constraints = pinned(failed.clone(), 1).task_groups[0].constraints.clone();
-        let never_placed =
-            TaskGroup { name: "idle".to_owned(), ..sized("app", (1, 20_000)).task_groups[0].clone() };
-        failed.task_groups =
-            failed.task_groups.iter().cloned().chain([never_placed]).collect::<Vec<_>>().into();
-        submit(&mut twins, failed);
+        submit(&mut twins, with_unplaceable_group(failed));
         play(&mut twins, &ALL, 60);
         assert!(twins.live().iter().all(|alloc| alloc.job.version == 1), "{}", twins.cluster.show("app"));
         if crashes {
@@ -331,4 +333,16 @@ fn every_kind_of_group_gives_back_the_room_that_it_took_beside_a_disk() {
             twins.cluster.show("app")
         );
     }
+}
+
+#[test]
+fn an_instance_waits_for_a_gang_that_has_its_room_and_awaits_a_silent_client() {
+    let (mut twins, _) = start_small(pair(6, 2_000, (2, 1_900)));
+    play(&mut twins, &ALL, 20);
+    submit(&mut twins, with_unplaceable_group(pair(6, 500, (2, 3_000))));
+    play(&mut twins, &ALL, 30);
+    play(&mut twins, &[1], 5);
+    submit(&mut twins, pair(6, 2_000, (2, 1_900)));
+    play(&mut twins, &ALL, 100);
+    assert_eq!((databases(&twins), last_deployment(&twins)), (vec![2], (2, DeploymentStatus::Successful)));
 }

@@ -105,7 +105,7 @@ fn plan(
     let created = settle(&mut deployments, eval, &job, &mut outcomes, options.now);
     let active = created.as_ref().or_else(|| deployments.active());
     let (deployment, growth) = (active.map(|active| active.id), Growth::of(&scope, active));
-    make_way(&scope, growth.newcomers(), &mut outcomes);
+    make_way(&scope, growth.newcomers(), &mut outcomes, &mut followups);
     let submitted = deployments.of_submission(eval);
     builder.plan.deployment = created;
     builder.plan.deployment_updates = deployments.updates;

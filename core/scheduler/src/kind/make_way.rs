@@ -6,16 +6,21 @@ use std::sync::Arc;
 use model::{Alloc, NodeId, QueueRole};
 
 use crate::newcomers::Newcomer;
-use crate::reconcile::{GangStart, GroupOutcome, Scope};
-use crate::way_back::WayBack;
+use crate::reconcile::{Followups, GangStart, GroupOutcome, Scope};
+use crate::way_back::{WayBack, is_restored};
 
 /// Stops the allocations without whose room an instance that is placed now would lose its disk.
-pub(super) fn make_way(scope: &Scope<'_>, newcomers: &[Newcomer], outcomes: &mut [GroupOutcome]) {
+pub(super) fn make_way(
+    scope: &Scope<'_>,
+    newcomers: &[Newcomer],
+    outcomes: &mut [GroupOutcome],
+    followups: &mut Followups<'_>,
+) {
     if scope.batch || scope.eval.role == Some(QueueRole::Yield) {
         return;
     }
     if !scope.paused() && !scope.failed() {
-        for_returns(scope, newcomers, outcomes);
+        for_returns(scope, newcomers, outcomes, followups);
     }
     for Newcomer { alloc, blocked } in newcomers {
         if blocked.iter().any(|older| outcomes.iter().any(|outcome| outcome.replaces(older))) {
@@ -24,7 +29,12 @@ pub(super) fn make_way(scope: &Scope<'_>, newcomers: &[Newcomer], outcomes: &mut
     }
 }
 
-fn for_returns(scope: &Scope<'_>, newcomers: &[Newcomer], outcomes: &mut [GroupOutcome]) {
+fn for_returns(
+    scope: &Scope<'_>,
+    newcomers: &[Newcomer],
+    outcomes: &mut [GroupOutcome],
+    followups: &mut Followups<'_>,
+) {
     let Scope { snapshot, job, .. } = *scope;
     let updated = outcomes.iter().flat_map(|outcome| &outcome.destructive).map(|(_, alloc)| alloc);
     let members = outcomes.iter().flat_map(|outcome| &outcome.gang).flat_map(|start| &start.members);
@@ -32,22 +42,48 @@ fn for_returns(scope: &Scope<'_>, newcomers: &[Newcomer], outcomes: &mut [GroupO
     let placed = placed.filter(|place| place.job.version == job.version).flat_map(|place| &place.previous);
     let way_back = |last: &Arc<Alloc>| {
         let has_to_leave = |node| newcomers.iter().any(|one| one.alloc.id == last.id && last.node == node);
-        WayBack::of_rollback(snapshot, job, last).filter(|way| !has_to_leave(way.node.id))
+        WayBack::of_rollback(snapshot, job, last)
+            .filter(|way| !has_to_leave(way.node.id))
+            .map(|way| (Arc::clone(last), way))
     };
     let mut open: Vec<_> = updated.chain(placed).filter_map(way_back).collect();
 
-    let mut by_node = BTreeMap::<NodeId, Vec<WayBack<'_>>>::new();
-    while let Some(way) = open.pop() {
+    let (mut by_node, mut has_freed_room) = (BTreeMap::<NodeId, Vec<WayBack<'_>>>::new(), false);
+    while let Some((last, way)) = open.pop() {
         let others = by_node.entry(way.node.id).or_default();
-        if others.iter().any(|other| other.is_of(way.holder)) {
+        if others.iter().any(|other| other.is_of(&last)) {
             continue;
         }
-        for alloc in way.in_the_way(snapshot, others) {
+        let in_the_way = way.in_the_way(snapshot, others);
+        if let Some(alloc) = in_the_way.iter().find(|alloc| awaits_client(scope, outcomes, alloc)) {
+            outcomes.iter_mut().for_each(|outcome| outcome.postpone(&last));
+            followups.wait_for(snapshot, scope.now, &format!("{} to make way", alloc.name()));
+            continue;
+        }
+        for alloc in in_the_way {
             replace_at_once(scope, outcomes, alloc);
+            has_freed_room = true;
             // It may have to go back itself.
             open.extend(way_back(alloc));
         }
         others.push(way);
+    }
+
+    for start in outcomes.iter_mut().flat_map(|outcome| &mut outcome.gang).filter(|_| has_freed_room) {
+        let mut groups = start.members.iter().map(|(group, place)| &place.job.task_groups[*group]);
+        start.goes_first = groups.any(|group| group.has_fixed_disk() && is_restored(snapshot, job, group));
+    }
+}
+
+/// Whether the replacement of an allocation, or of its gang, has to wait for a silent client.
+fn awaits_client(scope: &Scope<'_>, outcomes: &[GroupOutcome], alloc: &Alloc) -> bool {
+    match scope.job.gang_of(&alloc.group) {
+        Some(gang) => {
+            outcomes.iter().any(|outcome| {
+                *outcome.group == *gang.groups[0].name && outcome.gang.is_none() && outcome.wait.is_some()
+            }) && !outcomes.iter().flat_map(|outcome| &outcome.stops).any(|stop| stop.alloc.id == alloc.id)
+        }
+        None => WayBack::find(scope.snapshot, scope.job, alloc).is_some_and(|way| way.is_awaited()),
     }
 }
 

@@ -72,6 +72,8 @@ impl<'a> Writer<'_, 'a> {
             outcomes.iter().flat_map(|outcome| self.stopping_predecessors(outcome)).collect();
         stopping.iter().for_each(|alloc| self.placer.stop(alloc));
         let unplaced: Vec<_> = outcomes.iter().map(|outcome| self.return_home(outcome)).collect();
+        let gangs = outcomes.iter().filter_map(|outcome| outcome.gang.as_deref());
+        gangs.filter(|start| start.goes_first).for_each(|start| self.start_gang(start));
         self.spared = growth.spared_room(self.job, &self.builder.plan);
         let unplaced = self.replace_around_disks(outcomes, &unplaced).unwrap_or_else(|| {
             self.replace_or_swap(outcomes, &unplaced);
@@ -82,7 +84,7 @@ impl<'a> Writer<'_, 'a> {
             others.retain(|place| !self.return_until_later_steps(outcomes, outcome, place));
             self.place(outcome, &others);
             (0..outcome.deferred).for_each(|_| self.builder.fail(&outcome.group, None));
-            if let Some(start) = &outcome.gang {
+            if let Some(start) = outcome.gang.as_ref().filter(|start| !start.goes_first) {
                 self.start_gang(start);
             }
             self.placer.close(self.job, group);

@@ -202,6 +202,7 @@ impl<'a> Reconciler<'a> {
             failed,
             beside: None,
             fallback: None,
+            goes_first: false,
         };
         self.request(start);
     }
@@ -225,6 +226,7 @@ impl<'a> Reconciler<'a> {
                 failed: None,
                 beside,
                 fallback: None,
+                goes_first: false,
             });
         }
     }

@@ -79,6 +79,8 @@ pub(crate) struct GangStart {
     pub(crate) beside: Option<NodeId>,
     /// The start of the version that ran last, should this one not fit.
     pub(crate) fallback: Option<Box<Self>>,
+    /// Whether it is placed before the other groups, which could take room that was freed beside its disks.
+    pub(crate) goes_first: bool,
 }
 
 impl GangStart {
@@ -154,6 +156,16 @@ impl GroupOutcome {
         self.group == alloc.group
             && (self.destructive.iter().any(|(index, _)| *index == alloc.index)
                 || self.place.iter().any(|place| place.index == alloc.index && !place.canary))
+    }
+
+    /// Leaves the replacement of an allocation, or of its whole gang, to a later evaluation.
+    pub(crate) fn postpone(&mut self, alloc: &Alloc) {
+        let follows = |place: &PendingPlacement| {
+            place.previous.as_ref().is_some_and(|previous| previous.id == alloc.id)
+        };
+        self.destructive.retain(|(_, old)| old.id != alloc.id);
+        self.place.retain(|place| !follows(place));
+        self.gang.take_if(|start| start.members.iter().any(|(_, place)| follows(place)));
     }
 
     /// Stops an allocation whether or not its replacement finds a node.
