@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use model::{Alloc, Job, Node, NodeId, NodeStatus, TaskGroup, needs_replacement};
 use state::State;
+use state::availability::Condition;
 use state::storage::EarlierDisk;
 
 use crate::assign::{has_room, take_room};
@@ -20,6 +21,8 @@ pub(crate) struct WayBack<'a> {
     pub(crate) node: &'a Node,
     /// Whether the version restores the stable one.
     pub(crate) is_rollback: bool,
+    /// Whether the instance can wait for later steps of the rollout. A gang cannot, and one that is down might be needed for them.
+    can_wait: bool,
     group: &'a TaskGroup,
     job: &'a Job,
 }
@@ -46,7 +49,8 @@ impl<'a> WayBack<'a> {
         let holder = state.lineage(last.id).last()?;
         let node =
             state.node(holder.node).filter(|node| node.is_ready() && suits(job, group, last.index, node))?;
-        Some(Self { holder, node, is_rollback: true, group, job }).filter(|way| way.will_fit(state))
+        Some(Self { holder, node, is_rollback: true, can_wait: can_wait(state, job, last), group, job })
+            .filter(|way| way.will_fit(state))
     }
 
     /// Like [`Self::find`], whatever the status of the node and the room on it. A rollback goes back, and so does any other new version of
@@ -67,7 +71,7 @@ impl<'a> WayBack<'a> {
             && elsewhere.iter().all(|alloc| alloc.job.version != job.version)
             && group.has_fixed_disk()
             && group.sticky_volumes().next().is_none();
-        returns.then_some(Self { holder, node, is_rollback, group, job })
+        returns.then(|| Self { holder, node, is_rollback, can_wait: can_wait(state, job, last), group, job })
     }
 
     /// Whether the node has just fallen silent, so that the instance has to wait for it.
@@ -94,9 +98,9 @@ impl<'a> WayBack<'a> {
     }
 
     /// Returns the outdated allocations that have to be rolled back before it fits, beside the `others` that return to its node.
-    /// Those that make way in steps of their own are waited for instead, except by a gang.
+    /// Those that make way in steps of their own are waited for instead, if all can wait.
     pub(crate) fn in_the_way(&self, state: &'a State, others: &[Self]) -> Vec<&'a Arc<Alloc>> {
-        let waits = others.iter().chain([self]).all(|way| self.job.gang_of(&way.group.name).is_none());
+        let waits = others.iter().chain([self]).all(|way| way.can_wait);
         // A gang has the room of its own members in any case.
         let is_fellow = |alloc: &Alloc| {
             self.job.gang_of(&self.group.name).is_some_and(|gang| gang.contains(&alloc.group))
@@ -112,7 +116,13 @@ impl<'a> WayBack<'a> {
         outdated.retain(|alloc| may_go_at_once(alloc));
         let mut used = NodeUse::default();
         let returns = |alloc: &Alloc| others.iter().any(|other| other.is_of(alloc));
-        outdated.retain(|alloc| !returns(alloc));
+        // A gang among the others keeps its room until it starts, which may be too late.
+        let shrinks_with_gang = |alloc: &&Arc<Alloc>| {
+            let groups = self.job.group(&alloc.group).zip(alloc.task_group());
+            alloc.gang().is_some() && groups.is_some_and(|(new, old)| needs_less(new, old))
+        };
+        let mut leaving: Vec<_> =
+            outdated.extract_if(.., |alloc| returns(alloc)).filter(shrinks_with_gang).collect();
         lasting.iter().chain(&outdated).for_each(|alloc| used.add(&Claim::of(alloc)));
 
         let all_fit = |used: &NodeUse| {
@@ -122,7 +132,6 @@ impl<'a> WayBack<'a> {
                 .chain([self])
                 .all(|way| take_room(self.node, &mut used, way.group, way.holder.index))
         };
-        let mut leaving = Vec::new();
         for alloc in outdated {
             let new = self.staying_group(state, alloc);
             let frees_room = new.zip(alloc.task_group()).is_none_or(|(new, old)| needs_less(new, old))
@@ -166,6 +175,12 @@ impl<'a> WayBack<'a> {
             |alloc: &Alloc| !alloc.desired.is_terminal() && (!alloc.is_terminal() || alloc.next.is_none());
         state.allocs_on_node(self.node.id).filter(move |alloc| is_wanted(alloc) && !self.is_of(alloc))
     }
+}
+
+fn can_wait(state: &State, job: &Job, last: &Alloc) -> bool {
+    job.gang_of(&last.group).is_none()
+        && !last.is_terminal()
+        && !Condition::of(state, state.now, last).is_broken()
 }
 
 fn suits(job: &Job, group: &TaskGroup, index: u32, node: &Node) -> bool {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use control::Event;
 use control::alloc_watch::{AllocWatch, Dirty};
 use model::link::DiskNeed;
-use model::{Alloc, DeploymentStatus, GANGS_ATTRIBUTE, Gang, Job, Nanos, TaskGroup};
+use model::{Alloc, DeploymentStatus, GANGS_ATTRIBUTE, Gang, Job, Nanos, NetworkAsk, PortAsk, TaskGroup};
 use state::State;
 use state::storage::Retention;
 use testkit::node_id;
@@ -345,4 +345,56 @@ fn an_instance_waits_for_a_gang_that_has_its_room_and_awaits_a_silent_client() {
     submit(&mut twins, pair(6, 2_000, (2, 1_900)));
     play(&mut twins, &ALL, 100);
     assert_eq!((databases(&twins), last_deployment(&twins)), (vec![2], (2, DeploymentStatus::Successful)));
+}
+
+#[test]
+fn a_gang_that_changes_its_ports_gives_back_the_room_too() {
+    for kinds in [6, 7] {
+        let (mut twins, _) = start_small(pair(kinds, 1_900, (1, 1_900)));
+        let mut failed = pair(kinds, 500, (1, 3_000));
+        let port = PortAsk { label: "http".to_owned(), ..PortAsk::default() };
+        failed.task_groups[1].networks =
+            vec![NetworkAsk { dynamic_ports: vec![port], ..NetworkAsk::default() }];
+        submit(&mut twins, with_unplaceable_group(failed));
+        play(&mut twins, &ALL, 30);
+        submit(&mut twins, pair(kinds, 1_900, (1, 1_900)));
+        play(&mut twins, &ALL, 100);
+        assert_eq!(databases(&twins), [2], "kinds {kinds:03b}");
+    }
+}
+
+#[test]
+fn an_instance_that_is_down_does_not_wait_for_a_canary_that_finds_no_room() {
+    let (mut twins, _) = start(application((1, 2_000), (2, 1_000), 1));
+    let on_first_node = |mut job: Job| {
+        job.task_groups[1].constraints = pinned(job.clone(), 1).task_groups[0].constraints.clone();
+        job
+    };
+    register(&mut twins.cluster, pinned(sized("rival", (1, 3_500)), 2), 9_000);
+    submit(&mut twins, with_unplaceable_group(on_first_node(application((1, 500), (2, 1_500), 0))));
+    play(&mut twins, &ALL, 30);
+    twins.end(&database_of(twins.live()), true);
+    submit(&mut twins, application((1, 2_000), (2, 1_000), 1));
+    play(&mut twins, &ALL, 100);
+    assert_eq!(databases(&twins), [2]);
+}
+
+#[test]
+fn a_canary_of_the_revert_does_not_take_the_room_at_a_gang_s_earlier_disk() {
+    let version = |db, web| {
+        let mut job = application((1, db), (1, web), 1);
+        job.task_groups[0].gang = Some(Gang::default());
+        job.task_groups.reverse();
+        job
+    };
+    let (mut twins, _) = start_small(version(3_000, 900));
+    register(&mut twins.cluster, pinned(sized("rival", (1, 3_900)), 2), 9_000);
+    let mut failed = version(11_500, 500);
+    failed.task_groups[0].update.as_mut().expect("a job of the testkit has one").canary = 0;
+    failed.task_groups[0].constraints = pinned(failed.clone(), 1).task_groups[0].constraints.clone();
+    submit(&mut twins, with_unplaceable_group(failed));
+    play(&mut twins, &ALL, 30);
+    submit(&mut twins, version(3_000, 900));
+    play(&mut twins, &ALL, 100);
+    assert_eq!(databases(&twins), [2]);
 }

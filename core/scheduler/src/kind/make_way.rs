@@ -48,7 +48,7 @@ fn for_returns(
     };
     let mut open: Vec<_> = updated.chain(placed).filter_map(way_back).collect();
 
-    let (mut by_node, mut has_freed_room) = (BTreeMap::<NodeId, Vec<WayBack<'_>>>::new(), false);
+    let mut by_node = BTreeMap::<NodeId, Vec<WayBack<'_>>>::new();
     while let Some((last, way)) = open.pop() {
         let others = by_node.entry(way.node.id).or_default();
         if others.iter().any(|other| other.is_of(&last)) {
@@ -62,14 +62,13 @@ fn for_returns(
         }
         for alloc in in_the_way {
             replace_at_once(scope, outcomes, alloc);
-            has_freed_room = true;
             // It may have to go back itself.
             open.extend(way_back(alloc));
         }
         others.push(way);
     }
 
-    for start in outcomes.iter_mut().flat_map(|outcome| &mut outcome.gang).filter(|_| has_freed_room) {
+    for start in outcomes.iter_mut().flat_map(|outcome| &mut outcome.gang).filter(|_| !job.stable) {
         let mut groups = start.members.iter().map(|(group, place)| &place.job.task_groups[*group]);
         start.goes_first = groups.any(|group| group.has_fixed_disk() && is_restored(snapshot, job, group));
     }

@@ -79,7 +79,7 @@ pub(crate) struct GangStart {
     pub(crate) beside: Option<NodeId>,
     /// The start of the version that ran last, should this one not fit.
     pub(crate) fallback: Option<Box<Self>>,
-    /// Whether it is placed before the other groups, which could take room that was freed beside its disks.
+    /// Whether it is placed before the other groups, which could take the room beside its disks in a rollback.
     pub(crate) goes_first: bool,
 }
 
