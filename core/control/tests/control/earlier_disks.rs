@@ -376,7 +376,7 @@ fn an_instance_that_is_down_does_not_wait_for_a_canary_that_finds_no_room() {
     twins.end(&database_of(twins.live()), true);
     submit(&mut twins, application((1, 2_000), (2, 1_000), 1));
     play(&mut twins, &ALL, 100);
-    assert_eq!(databases(&twins), [2]);
+    assert_eq!((databases(&twins), last_deployment(&twins)), (vec![2], (2, DeploymentStatus::Successful)));
 }
 
 #[test]
@@ -397,4 +397,17 @@ fn a_canary_of_the_revert_does_not_take_the_room_at_a_gang_s_earlier_disk() {
     submit(&mut twins, version(3_000, 900));
     play(&mut twins, &ALL, 100);
     assert_eq!(databases(&twins), [2]);
+}
+
+#[test]
+fn an_instance_that_makes_way_takes_the_turn_of_its_sibling() {
+    let (mut twins, _) = start_small(pair(4, 2_000, (2, 1_900)));
+    play(&mut twins, &ALL, 20);
+    submit(&mut twins, with_unplaceable_group(pair(4, 500, (2, 3_000))));
+    play(&mut twins, &ALL, 30);
+    twins.end(&database_of(twins.live()), true);
+    submit(&mut twins, pair(4, 2_000, (2, 1_900)));
+    assert_eq!(twins.live().iter().filter(|alloc| !alloc.tasks.is_empty()).count(), 1);
+    play(&mut twins, &ALL, 100);
+    assert_eq!((databases(&twins), last_deployment(&twins)), (vec![2], (2, DeploymentStatus::Successful)));
 }

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use model::{Alloc, NodeId, QueueRole};
+use state::availability::Condition;
 
 use crate::newcomers::Newcomer;
 use crate::reconcile::{Followups, GangStart, GroupOutcome, Scope};
@@ -48,6 +49,7 @@ fn for_returns(
     };
     let mut open: Vec<_> = updated.chain(placed).filter_map(way_back).collect();
 
+    let steps: Vec<usize> = outcomes.iter().map(replaced).collect();
     let mut by_node = BTreeMap::<NodeId, Vec<WayBack<'_>>>::new();
     while let Some((last, way)) = open.pop() {
         let others = by_node.entry(way.node.id).or_default();
@@ -68,10 +70,27 @@ fn for_returns(
         others.push(way);
     }
 
+    for (outcome, step) in outcomes.iter_mut().zip(steps) {
+        shorten_step(scope, outcome, replaced(outcome).saturating_sub(step));
+    }
     for start in outcomes.iter_mut().flat_map(|outcome| &mut outcome.gang).filter(|_| !job.stable) {
         let mut groups = start.members.iter().map(|(group, place)| &place.job.task_groups[*group]);
         start.goes_first = groups.any(|group| group.has_fixed_disk() && is_restored(snapshot, job, group));
     }
+}
+
+/// Counts the instances of a group that a plan replaces one by one.
+const fn replaced(outcome: &GroupOutcome) -> usize {
+    outcome.destructive.len() + outcome.place.len()
+}
+
+/// Has working instances leave their turns to the `extra` ones that are replaced out of turn.
+fn shorten_step(scope: &Scope<'_>, outcome: &mut GroupOutcome, extra: usize) {
+    let works =
+        |(_, alloc): &mut (u32, Arc<Alloc>)| Condition::of(scope.snapshot, scope.now, alloc).is_serving();
+    let postponed = outcome.destructive.extract_if(.., works).take(extra).count() as u64;
+    outcome.desired.destructive_update = outcome.desired.destructive_update.saturating_sub(postponed);
+    outcome.desired.ignore += postponed;
 }
 
 /// Whether the replacement of an allocation, or of its gang, has to wait for a silent client.

@@ -40,9 +40,11 @@ impl Updates {
 }
 
 /// Returns a test for the allocations that go back to the last stable version with a sticky disk. They need no canary, which would
-/// prove nothing new and leave its instance empty.
+/// prove nothing new and leave its instance empty. Nor do those beside a disk that cannot move, whose room it could need.
 pub(super) fn rolled_back_with_disk(scope: &Scope<'_>, group: &TaskGroup) -> impl Fn(&Alloc) -> bool + use<> {
-    let stable = group.sticky_disk().and_then(|_| scope.last_stable());
+    let has_disk =
+        group.sticky_disk().is_some() || scope.job.task_groups.iter().any(TaskGroup::has_fixed_disk);
+    let stable = has_disk.then(|| scope.last_stable()).flatten();
     let target = stable.filter(|job| !needs_replacement(job, scope.job, &group.name)).map(|job| job.version);
     move |alloc| target.is_some_and(|version| version < alloc.job.version)
 }
