@@ -411,3 +411,15 @@ fn an_instance_that_makes_way_takes_the_turn_of_its_sibling() {
     play(&mut twins, &ALL, 100);
     assert_eq!((databases(&twins), last_deployment(&twins)), (vec![2], (2, DeploymentStatus::Successful)));
 }
+
+#[test]
+fn a_group_that_makes_way_for_a_repair_gets_the_room_that_the_failed_instance_leaves() {
+    let (mut twins, _) = start_small(application((1, 3_000), (1, 1_000), 0));
+    register(&mut twins.cluster, pinned(sized("rival", (1, 3_900)), 2), 9_000);
+    let moved = release(&mut twins, with_unplaceable_group(application((1, 11_500), (1, 900), 0)));
+    twins.end(&moved[0], true);
+    play(&mut twins, &ALL, 3);
+    submit(&mut twins, application((1, 3_500), (1, 1_000), 0));
+    play(&mut twins, &ALL, 100);
+    assert_eq!((databases(&twins), last_deployment(&twins)), (vec![2], (2, DeploymentStatus::Successful)));
+}

@@ -13,6 +13,7 @@ use super::tally::Verdict;
 use crate::held_room::{BindingHolds, Instances, too_slow_to_clear, usable_holds, yielding_room};
 use crate::kept_free::{Binding, KeptFree};
 use crate::kept_quota::kept_for_namespace;
+use crate::way_back::WayBack;
 
 /// The room that a plan leaves to jobs that are ahead in the queue.
 #[derive(Debug, Clone, Default)]
@@ -79,6 +80,10 @@ impl Placer<'_> {
         let rows: Vec<_> = own
             .filter_map(|held| {
                 let HoldPurpose::Interrupted(alloc) = held.purpose else { return None };
+                // Those that make way at its earlier disk may need the room that it leaves.
+                if WayBack::find(snapshot, job, alloc).is_some() {
+                    return None;
+                }
                 let kept =
                     KeptFree::of(snapshot, held.hold.on(alloc.node)?, Binding::Own(Arc::clone(alloc)))?;
                 Some((self.cluster.row(alloc.node)?, kept))
