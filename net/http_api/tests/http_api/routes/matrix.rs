@@ -349,11 +349,19 @@ fn body(path: &str) -> Value {
 
 /// Reads the start of an answer: all of it, or the part that a stream sends at once.
 pub(super) async fn first_of(answer: axum::response::Response) -> String {
+    first_with(answer, "").await
+}
+
+/// Like [`first_of`], but a pause in the stream does not end it before `expected` has come.
+pub(super) async fn first_with(answer: axum::response::Response, expected: &str) -> String {
     let mut body = answer.into_body().into_data_stream();
     let mut text = String::new();
     // Events follow the first heartbeat from another thread.
-    let patience =
-        |text: &str| Duration::from_millis(if matches!(text.trim(), "" | "{}") { 500 } else { 20 });
+    let patience = |text: &str| match text.trim() {
+        _ if !text.contains(expected) => Duration::from_secs(10),
+        "" | "{}" => Duration::from_millis(500),
+        _ => Duration::from_millis(20),
+    };
     while let Ok(Some(Ok(bytes))) = tokio::time::timeout(patience(&text), body.next()).await {
         text += &String::from_utf8_lossy(&bytes);
     }

@@ -6,7 +6,7 @@ use http_body_util::BodyExt;
 use tokio::time::timeout;
 
 use super::cluster::Cluster;
-use crate::routes::matrix::first_of;
+use crate::routes::matrix::{first_of, first_with};
 
 #[tokio::test]
 async fn readers_of_a_variable_do_not_learn_the_id_of_its_lock() {
@@ -19,7 +19,7 @@ async fn readers_of_a_variable_do_not_learn_the_id_of_its_lock() {
     ] {
         let uri = cluster.alpha.fill(uri);
         for (token, sees_id) in [(&cluster.alpha.token, false), (&cluster.root, true)] {
-            let text = first_of(cluster.world.open_as(token, "GET", &uri, None).await).await;
+            let text = first_with(cluster.world.open_as(token, "GET", &uri, None).await, "LockDelay").await;
             assert!(text.contains("LockDelay"), "{uri}: {text}");
             assert_eq!(text.contains(&lock), sees_id, "{uri}: {text}");
         }
