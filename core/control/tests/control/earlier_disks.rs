@@ -423,3 +423,17 @@ fn a_group_that_makes_way_for_a_repair_gets_the_room_that_the_failed_instance_le
     play(&mut twins, &ALL, 100);
     assert_eq!((databases(&twins), last_deployment(&twins)), (vec![2], (2, DeploymentStatus::Successful)));
 }
+
+#[test]
+fn an_heir_does_not_take_the_copy_that_a_migration_has_left() {
+    let migrating = |node| {
+        let mut job = pinned(database((1, 1_000)), node);
+        job.task_groups[0].ephemeral_disk.as_mut().expect("it is sticky").migrate = true;
+        job
+    };
+    let (mut twins, originals) = start(migrating(1));
+    submit(&mut twins, migrating(2));
+    play(&mut twins, &ALL, 5);
+    submit(&mut twins, pinned(database((1, 1_000)), 1));
+    assert_eq!((databases(&twins), inherits(&twins, &originals[0])), (vec![2], false));
+}

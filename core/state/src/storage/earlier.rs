@@ -53,7 +53,9 @@ impl State {
             let started_at =
                 states_before_stop(last).map(|task| task.started_at).filter(|at| !at.is_never()).min();
             let is_new = heir.create_time.since(started_at.unwrap_or_else(|| ended_at(last))) < REPORT_DELAY;
-            self.lineage(last.previous).last().filter(|_| is_new && last.node != heir.node)
+            // One that migrates has left a stale copy.
+            let has_left_disk = has_fixed_disk(last) && last.node != heir.node;
+            self.lineage(last.previous).last().filter(|_| is_new && has_left_disk)
         };
         let earlier = self.earlier_disk(heir).map(|disk| disk.holder);
         earlier.into_iter().chain(overtaken()).find(|holder| holder.node == heir.node)
